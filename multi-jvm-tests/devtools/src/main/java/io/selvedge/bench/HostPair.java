@@ -241,6 +241,8 @@ final class HostPair {
                             .runOrThrow("cat", "/sys/class/net/eth0/address");
             pod(end).ip(List.of("link set eth0 address " + mac.strip()));
             var rules = lab.netns("edge" + end).runOrThrow("nft", "list ruleset");
+            // An agent removes these rules when traffic starts, but the copy has no agent.
+            rules = rules.replaceAll(".* jump traffic .*\n", "");
             host(end).nft(rules.replaceAll("\"veth\\p{XDigit}+\"", "\"veth0\""));
         }
         return plain();

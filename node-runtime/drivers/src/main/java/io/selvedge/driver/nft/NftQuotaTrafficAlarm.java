@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 public enum NftQuotaTrafficAlarm {
     /**
      * Fires when a packet passes a tunnel, unless it is a probe of a tunnel or from a cloud agent,
-     * or is exempted by {@link #exemptions}.
+     * or is exempted by {@link #exemptions}. After it has fired, packets skip its rules until it is
+     * armed again.
      */
     TRAFFIC,
 
@@ -87,7 +88,7 @@ public enum NftQuotaTrafficAlarm {
         var table = PacketMonitorTable.builder().quota(quota());
         var deplete = "quota name \"%s\"".formatted(quota());
         return (switch (this) {
-                    case TRAFFIC -> addTrafficChains(table, exemptions(plan), deplete);
+                    case TRAFFIC -> addTrafficChains(table, exemptions(plan), fired, deplete);
                     case UNANSWERED ->
                             table.chain(
                                     "unanswered",
@@ -99,7 +100,7 @@ public enum NftQuotaTrafficAlarm {
     }
 
     private static NftTable.Builder addTrafficChains(
-            NftTable.Builder table, List<String> exemptions, String deplete) {
+            NftTable.Builder table, List<String> exemptions, boolean fired, String deplete) {
         var rules =
                 new ArrayList<>(
                         List.of(
@@ -112,10 +113,11 @@ public enum NftQuotaTrafficAlarm {
         var devices = new ArrayList<>(HostNetworkSettings.TUNNEL_DEVICES);
         devices.add(HostNetworkSettings.OVERLAY_DEVICE);
         var jump = NftTable.anonymousSet(devices) + " jump traffic";
+        List<String> in = fired ? List.of() : List.of("iifname " + jump);
         return table.chain("traffic", rules)
-                .chain("traffic_in", "iifname " + jump)
-                .chain("traffic_out", "oifname " + jump)
-                .baseChain("input", "filter hook input priority -400", "iifname " + jump);
+                .chain("traffic_in", in)
+                .chain("traffic_out", fired ? List.of() : List.of("oifname " + jump))
+                .baseChain("input", "filter hook input priority -400", in);
     }
 
     private static NftTable.Builder addRelayChains(
@@ -256,6 +258,9 @@ public enum NftQuotaTrafficAlarm {
                     install(true);
                 }
                 listener.run();
+                if (NftQuotaTrafficAlarm.this == TRAFFIC) {
+                    install(true);
+                }
             } finally {
                 firing.set(false);
                 rearm();

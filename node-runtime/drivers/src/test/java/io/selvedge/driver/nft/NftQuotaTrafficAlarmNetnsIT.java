@@ -127,6 +127,28 @@ class NftQuotaTrafficAlarmNetnsIT {
     }
 
     @Test
+    void packetsSkipTheTrafficAlarmUntilItIsArmedAgain() {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var kind = NftQuotaTrafficAlarm.TRAFFIC;
+            var alarm =
+                    kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+            await().until(alarm::isInstalled);
+
+            connectFromPod();
+            await().until(() -> !node.exec("nft list ruleset").contains("jump traffic comment"));
+            assertThat(alarms).hasValue(1);
+
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() -> {
+                        connectFromPod();
+                        return alarms.get() == 2;
+                    });
+        }
+    }
+
+    @Test
     void retriesFailedInstallation(@TempDir Path directory) {
         var failsOnce =
                 "test -e %s || { touch %1$s; exit 1; }; exec \"$@\""
