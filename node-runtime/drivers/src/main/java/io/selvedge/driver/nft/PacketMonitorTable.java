@@ -12,6 +12,12 @@ import io.selvedge.plan.HostNetworkSettings;
 final class PacketMonitorTable {
     static final String TUNNELS = NftTable.anonymousSet(HostNetworkSettings.TUNNEL_DEVICES);
 
+    /**
+     * Skips the observers of pings and of connections that have no reply yet. Conntrack marks
+     * neither as assured.
+     */
+    private static final String SKIP_ASSURED = "ct status assured accept";
+
     private PacketMonitorTable() {}
 
     /** Returns the shared part, whose base chains run before and after the chains of firewalls. */
@@ -21,6 +27,7 @@ final class PacketMonitorTable {
                         "forward",
                         "filter hook forward priority -400",
                         jump(table, "", "traffic_in"),
+                        SKIP_ASSURED,
                         jump(table, "", "stuck_forward"),
                         jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_forward"),
                         jump(table, "ct state new ", "unanswered"),
@@ -29,6 +36,7 @@ final class PacketMonitorTable {
                         "postrouting",
                         "filter hook postrouting priority 400",
                         jump(table, "", "traffic_out"),
+                        SKIP_ASSURED,
                         jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_postrouting"),
                         jump(table, "ct state new ", "ports_postrouting"));
     }

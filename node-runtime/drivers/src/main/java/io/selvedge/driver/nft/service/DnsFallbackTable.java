@@ -255,7 +255,9 @@ public final class DnsFallbackTable {
             List<String> signalRules,
             List<String> listenerRules) {
         var source = hook.equals("prerouting") ? "iifname \"%s\" ".formatted(plan.bridge()) : "";
-        var raw = new ArrayList<>(signalRules);
+        // Every packet passes the raw chain, whose rules match only the signal ports and port 53.
+        var raw = new ArrayList<>(List.of("th dport > 53 accept"));
+        raw.addAll(signalRules);
         var nat = new ArrayList<>(listenerRules);
         for (var each : plan.redirects()) {
             var query = source + to(each.address());
