@@ -40,6 +40,11 @@ record PolicyFixedRules(
     static final String DROP_CLOSED = "drop_closed";
     static final String DROP_SPOOFED = "drop_spoofed";
 
+    /** The chains that drop a packet that a policy denies, unless the packet is exempt. */
+    static final String DENIED_INGRESS = "denied_ingress";
+
+    static final String DENIED_EGRESS = "denied_egress";
+
     /** The base chain for the ingress rules, which exists only while a pod is isolated. */
     static final String INGRESS_CHAIN = "ingress";
 
@@ -235,13 +240,17 @@ record PolicyFixedRules(
                 List.of(
                         DISCOVERY + " accept",
                         "IP daddr . IP daddr @ingress_podsN goto drop_ingress"));
-        // A pod's chain jumps here first. Pods without a chain do not pay for these rules.
+        // The exemptions apply after a policy has denied a packet, so allowed packets do not pay
+        // for them. They do not apply to connections to the node, which lack one of the devices.
         chains.put(
-                "egress_exempt",
+                DENIED_EGRESS,
                 List.of(
+                        "iif 0 goto drop_egress",
+                        "oif 0 goto drop_egress",
                         "ct original IP saddr . ct reply IP saddr @egress_podsN accept",
                         "ct mark & %d != 0 ct status dnat jump dns_fallback"
-                                .formatted(DnsFallbackPlan.CONNECTION_MARK)));
+                                .formatted(DnsFallbackPlan.CONNECTION_MARK),
+                        "goto drop_egress"));
         // While the node's DNS server is down, its queries go to another node. They still pass,
         // unless a policy may restrict the pod's connections to its own node.
         chains.put(
@@ -251,10 +260,11 @@ record PolicyFixedRules(
                         "meta l4proto udp ct reply proto-src " + DnsFallbackPlan.PORT + " accept",
                         "meta l4proto tcp ct reply proto-src " + DnsFallbackPlan.PORT + " accept"));
         chains.put(
-                "ingress_exempt",
+                DENIED_INGRESS,
                 List.of(
                         "ct original IP saddr . ct reply IP saddr @ingress_podsN accept",
-                        "ct original IP saddr PROBES accept"));
+                        "ct original IP saddr PROBES accept",
+                        "goto drop_ingress"));
         chains.put(
                 "input_ports",
                 List.of(
@@ -294,6 +304,10 @@ record PolicyFixedRules(
         chains.put(
                 "prerouting_rules",
                 List.of(
+                        // A shortcut for IPv4 frames that from_open accepts. The first rule keeps
+                        // out VLAN frames. In the second, nft would omit the test from listings.
+                        "ether type != ip iifname @open_ports goto from_open",
+                        "iifname . ip saddr @open4 iifname . ether saddr @open_macs accept",
                         "iifname @open_ports goto from_open",
                         "iifname " + PROBE + " accept",
                         "goto from_other"));
@@ -401,6 +415,8 @@ record PolicyFixedRules(
         chains.put(
                 "output_rules",
                 List.of(
+                        // A shortcut for frames that to_open accepts after one more lookup.
+                        "oifname . IP daddr @openN accept",
                         "oifname @open_ports goto to_open",
                         "oifname " + PROBE + " IP daddr PROBES accept",
                         "oifname " + PROBE + " IP daddr PODS drop",

@@ -78,8 +78,6 @@ final class PolicyTranslator {
 
     private record SharedSetElement(NamedSet set, NftElement element) implements TableDelta {}
 
-    private record EntryChain(String name) implements TableDelta {}
-
     /** Creates a translator for the address families of the pod CIDRs and of the given pods. */
     PolicyTranslator(PolicyFixedRules fixed, Collection<PolicyResource> all) {
         this.fixed = fixed;
@@ -257,18 +255,12 @@ final class PolicyTranslator {
             });
         }
 
-        /** Maps a pod to an entry chain, which applies the exemptions before the pod's chain. */
         private void addPodChain(PodChainBinding pod) {
             var hook = pod.hook().name().toLowerCase(Locale.ROOT);
             var address = pod.address().bytes();
             int version = version(pod.address());
             var target = CHAIN_PREFIX + pod.chain();
-            var entry = pod.hook() == Hook.EGRESS_TO_NODE ? target : hook + "_" + target;
-            if (!entry.equals(target) && count(new EntryChain(entry), sign)) {
-                var rules = List.of(jump(hook + "_exempt"), jump(target));
-                table(NftTableName.POLICY).chains().put(entry, rules);
-            }
-            addShared(NftTableName.POLICY, hook + version, NftElement.jump(address, entry));
+            addShared(NftTableName.POLICY, hook + version, NftElement.jump(address, target));
             addShared(
                     NftTableName.POLICY, hook + "_pods" + version, NftElement.of(address, address));
         }
@@ -425,8 +417,8 @@ final class PolicyTranslator {
                             conditions,
                             NftTransaction.GOTO,
                             direction == Direction.INGRESS
-                                    ? PolicyFixedRules.DROP_INGRESS
-                                    : PolicyFixedRules.DROP_EGRESS);
+                                    ? PolicyFixedRules.DENIED_INGRESS
+                                    : PolicyFixedRules.DENIED_EGRESS);
             case Verdict.Jump(var chain) ->
                     EncodedNftRule.of(conditions, NftTransaction.JUMP, CHAIN_PREFIX + chain);
             case Verdict.Goto(var chain) ->
