@@ -326,6 +326,18 @@ class PolicyTableNetnsIT {
         assertThat(table.droppedPackets().get(DropReason.SPOOFED)).isPositive();
     }
 
+    @Test
+    void portWithKnownMacAddressCannotSendTaggedOrSpoofedFrames() throws IOException {
+        sync(List.of(openPortWithMac(2), openPortWithMac(3)));
+        var packet = udp(pod(2, false), 9, pod(3, false), 80);
+        assertThat(receivers(2, mac(3), packet)).contains(3);
+
+        for (var tags : List.of("8100 0000", "8100 0005", "88a8 0005", "88a8 0005 8100 0005")) {
+            assertThat(receivers(2, mac(3), concat(hex(tags), packet))).as(tags).isEmpty();
+        }
+        assertThat(receivers(2, mac(3), udp(pod(4, false), 9, pod(3, false), 80))).isEmpty();
+    }
+
     /** The MAC addresses of pods 2 and 3 are known, that of pod 4 is not, and port 5 is closed. */
     @Test
     void firstFrameCannotClaimMacAddressOfIdleNeighborProbeOrBridge() throws IOException {
