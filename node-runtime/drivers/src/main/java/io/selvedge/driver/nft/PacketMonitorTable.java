@@ -18,6 +18,10 @@ final class PacketMonitorTable {
      */
     private static final String SKIP_ASSURED = "ct status assured accept";
 
+    /** Matches the end-to-end tunnels, whose flows are assured but contain probes. */
+    private static final String END_TO_END =
+            "udp dport %d ".formatted(HostNetworkSettings.END_TO_END_PORT);
+
     private PacketMonitorTable() {}
 
     /** Returns the shared part, whose base chains run before and after the chains of firewalls. */
@@ -27,6 +31,7 @@ final class PacketMonitorTable {
                         "forward",
                         "filter hook forward priority -400",
                         jump(table, "", "traffic_in"),
+                        jump(table, END_TO_END, "unrelayed_forward"),
                         SKIP_ASSURED,
                         jump(table, "", "stuck_forward"),
                         jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_forward"),
@@ -36,6 +41,7 @@ final class PacketMonitorTable {
                         "postrouting",
                         "filter hook postrouting priority 400",
                         jump(table, "", "traffic_out"),
+                        jump(table, END_TO_END, "unrelayed_postrouting"),
                         SKIP_ASSURED,
                         jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_postrouting"),
                         jump(table, "ct state new ", "ports_postrouting"));

@@ -100,6 +100,28 @@ class NftQuotaTrafficAlarmNetnsIT {
     }
 
     @Test
+    void firesWhenIkeMessagesOfAnEndToEndTunnelAreNotRelayed() {
+        node.exec("ip link set cni0 down");
+        node.exec("ip link set cni0 name ipsec0 up");
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var kind = NftQuotaTrafficAlarm.UNRELAYED;
+            var alarm =
+                    kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+            await().until(alarm::isInstalled);
+            var send =
+                    "for i in 1 2 3; do printf '\\0\\0\\0\\0IKE' >/dev/udp/198.51.100.2/4520; done";
+
+            pod.exec("bash", send);
+            await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+
+            node.exec("iptables -A FORWARD -i ipsec0 -j DROP");
+            pod.exec("bash", send);
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
+    @Test
     void alarmsShareTheirBaseChainsAndFireSeparately() {
         try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
             var traffic = new AtomicInteger();
