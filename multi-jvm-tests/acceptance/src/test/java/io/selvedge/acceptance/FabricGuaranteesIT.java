@@ -237,7 +237,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
                         "nft add table inet foreign",
                         "nft add chain inet foreign there");
         foreign.forEach(line -> fabric.run("edge1", line.split(" ")));
-        long timesAddedBefore = timesRouteAdded("10.244.4.0/24");
+        long timesAddedBefore = timesDirectRouteAdded("10.244.4.0/24");
         int driftsBefore = drifts("reconcile").size();
         var before = hostState();
         var chain =
@@ -261,7 +261,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
         assertThat(drifts("reconcile"))
                 .as("drift is logged for routes and for filter rules")
                 .hasSizeGreaterThanOrEqualTo(driftsBefore + 2);
-        assertThat(timesRouteAdded("10.244.4.0/24")).isEqualTo(timesAddedBefore + 1);
+        assertThat(timesDirectRouteAdded("10.244.4.0/24")).isEqualTo(timesAddedBefore + 1);
         fabric.run("edge1", "nft", "delete", "table", "inet", "foreign");
     }
 
@@ -302,10 +302,10 @@ class FabricGuaranteesIT extends SharedDemoLab {
      * Returns how often edge1 has added the route to a prefix, either to correct drift or as a new
      * path after verifying the path again.
      */
-    private static long timesRouteAdded(String prefix) {
+    private static long timesDirectRouteAdded(String prefix) {
         return Pattern.compile(
                         "updating path routes: add \\[[^]]*route "
-                                + Pattern.quote(prefix + " table 219"))
+                                + Pattern.quote(prefix + " table 219 dev ipsec1"))
                 .matcher(fabric.log("edge1"))
                 .results()
                 .count();

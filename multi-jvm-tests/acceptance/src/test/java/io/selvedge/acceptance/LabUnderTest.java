@@ -33,7 +33,7 @@ import java.util.function.Consumer;
  */
 final class LabUnderTest implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
-    private static final int LOG_LINES = 12;
+    private static final int LOG_LINES = 30;
 
     /** The best path for each pair of edges that share a Community and can connect directly. */
     private static final Map<List<String>, String> BEST_PATHS =

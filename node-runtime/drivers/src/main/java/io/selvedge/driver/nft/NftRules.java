@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.StringJoiner;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -360,16 +358,13 @@ final class NftRules {
      * the input device.
      */
     private void antiSpoofChains() {
-        var chains = new TreeMap<String, String>();
-        fixed.localDevices().forEach(each -> chains.put(each, "from_local"));
-        fixed.tunnelDevices().forEach(each -> chains.put(each, "from_tunnel"));
-        chains.replace(HostNetworkSettings.RELAY_DEVICE, "from_relay");
-        var lines = new ArrayList<String>();
-        if (!chains.isEmpty()) {
-            var map = new StringJoiner(", ", "iifname vmap { ", " }");
-            chains.forEach(
-                    (name, chain) -> map.add("\"%s\" : goto %s".formatted(device(name), chain)));
-            lines.add(map.toString());
+        // A verdict map would be shorter, but the older nft of some hosts could not list it.
+        var lines =
+                new ArrayList<>(rulePerDevice("iifname", fixed.localDevices(), "goto from_local"));
+        for (var device : fixed.tunnelDevices()) {
+            var chain =
+                    device.equals(HostNetworkSettings.RELAY_DEVICE) ? "from_relay" : "from_tunnel";
+            lines.addAll(rulePerDevice("iifname", List.of(device), "goto " + chain));
         }
         lines.addAll(overlay.fromOverlay());
         lines.addAll(fastPathRules("", "daddr", "saddr"));
