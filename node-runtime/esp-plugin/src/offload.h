@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 
 // Converts between IP packets and the frames of a TUN device with offloads. A frame is a
-// virtio_net_hdr (Virtio 1.2, 5.1.6) followed by one packet, which can stand for many segments.
+// virtio_net_hdr (Virtio 1.2, 5.1.6) followed by one packet, which can represent many segments.
 #pragma once
 
 #include <linux/virtio_net.h>

@@ -69,7 +69,7 @@ bool sad_add(struct sad *sad, const struct sa_config *config, const uint8_t *key
 struct sa *sad_find(const struct sad *sad, const struct sa_id *id);
 
 // Fails if another outbound SA has this SPI and these endpoints. The daemon could otherwise not
-// tell them apart, and a peer could have another peer's SA moved or deleted.
+// distinguish them, and a peer could have another peer's SA moved or deleted.
 bool sad_move(struct sad *sad, struct sa *sa, const struct endpoint *local,
               const struct endpoint *remote);
 void sad_remove(struct sad *sad, struct sa *sa);
