@@ -1,5 +1,5 @@
 # Selvedge replaces the Flannel and kube-proxy of k3s on all nodes.
-# See docs/how-to/frameworks/k3s.md.
+# See docs/how-to/frameworks.md.
 cluster:
   clusterCIDR: [10.42.0.0/16]
   serviceClusterIPRange: [10.43.0.0/16]

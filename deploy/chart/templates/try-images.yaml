@@ -30,7 +30,7 @@ spec:
   - name: layout
     image: {{ include "selvedge.cloudImage" . | quote }}
     imagePullPolicy: IfNotPresent
-    command: [sh, -c, '[ "${INSTALLED:-$DESIRED}" = "$DESIRED" ] || { echo "an upgrade cannot set or clear cluster.authorityNode; see docs/how-to/install-for-production.md" >&2; exit 1; }']
+    command: [sh, -c, '[ "${INSTALLED:-$DESIRED}" = "$DESIRED" ] || { echo "an upgrade cannot set or clear cluster.authorityNode; see docs/how-to/install.md" >&2; exit 1; }']
     env:
     - { name: DESIRED, value: {{ $layout }} }
     - { name: INSTALLED, valueFrom: { configMapKeyRef: { name: installed, key: layout, optional: true } } }

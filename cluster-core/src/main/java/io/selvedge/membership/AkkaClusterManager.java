@@ -237,7 +237,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         return new CaMismatchDetector(settings.stores()).hasMismatch(endpoint)
                 ? new IllegalStateException(
                         "the remote node's certificate was issued by a different CA"
-                                + " than this node's; see 'The CA is lost' in"
+                                + " than this node's; see 'Recover from a lost CA' in"
                                 + " docs/how-to/back-up-and-restore.md",
                         failure)
                 : failure;

@@ -45,7 +45,7 @@ class GettingStartedIT {
     /** Matches the commands that change nothing, which may be repeated until the lab converges. */
     private static final Pattern READ_ONLY =
             Pattern.compile(
-                    "\\./selvedge (lab status|lab exec|status|doctor|why-not|service|resolve|history)\\b");
+                    "\\./selvedge (lab status|lab exec \\S+ -- ping|doctor|why-not|service|resolve|history)\\b");
 
     @TempDir private Path directory = Path.of("");
 
@@ -86,9 +86,9 @@ class GettingStartedIT {
         // This command exists only in a checkout, so the product's parser does not know it.
         assertThat(lines)
                 .filteredOn(line -> line.startsWith("./selvedge"))
-                .containsExactly("./selvedge images");
-        var help = JvmCommand.of(DevTools.class.getName(), List.of("images", "--help"));
-        assertThat(ProcessRunner.runOrThrow(help, "")).contains("Usage: selvedge images");
+                .containsExactly("./selvedge release");
+        var help = JvmCommand.of(DevTools.class.getName(), List.of("release", "--help"));
+        assertThat(ProcessRunner.runOrThrow(help, "")).contains("Usage: selvedge release");
     }
 
     @Test

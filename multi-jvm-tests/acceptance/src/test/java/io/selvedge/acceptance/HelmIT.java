@@ -88,7 +88,7 @@ class HelmIT {
         assertThat(
                         Files.readString(
                                 LabUnderTest.checkout()
-                                        .resolve("docs/how-to/install-with-helm.md")))
+                                        .resolve("docs/how-to/install.md")))
                 .contains(HelmInstaller.COMMANDS);
         checkImageSizesAndSboms();
         checkLeastPrivilege();

@@ -86,7 +86,7 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
                 "anyone with this directory can admit and revoke nodes; keep a copy"
                         + " in secure storage",
                 "store %s offline; you need it again only to replace an authority".formatted(root),
-                "next, on Kubernetes: install the Helm chart; see docs/how-to/install-with-helm.md",
+                "next, on Kubernetes: install the Helm chart; see docs/how-to/install.md",
                 "next, without Kubernetes: selvedge enroll node --authority %s --manifests DIR --to DIR"
                         .formatted(directory));
         return 0;
