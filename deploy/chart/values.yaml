@@ -182,7 +182,7 @@ admission: true
 
 console:
   # The users and groups that may open the read-only console without any other permission, as
-  # subjects of a RoleBinding, such as { kind: Group, name: help-desk }. See docs/how-to/use-the-console.md.
+  # subjects of a RoleBinding, such as { kind: Group, name: help-desk }. See docs/how-to/monitor.md.
   viewers: []
 
 monitoring:

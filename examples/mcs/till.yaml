@@ -2,7 +2,7 @@
 # Copyright the Selvedge authors
 
 # Exports a Service to the cluster set as till.shop.svc.clusterset.local. Apply this file in each
-# cluster that runs pods with the label app=till. See docs/how-to/export-a-service.md.
+# cluster that runs pods with the label app=till. See docs/how-to/connect-clusters.md.
 apiVersion: v1
 kind: Namespace
 metadata: { name: shop }

@@ -1,5 +1,5 @@
 # A host cluster, and a member that consists of one machine behind NAT.
-# See docs/how-to/join-a-single-node-cluster.md.
+# See docs/how-to/connect-clusters.md.
 apiVersion: selvedge.io/v1alpha1
 kind: MultiClusterLab
 metadata: { name: single-node }

@@ -280,8 +280,9 @@ class ChartIT {
     @Test
     void installsSingleNodeMemberWithTheValuesFromTheGuide(@TempDir Path directory)
             throws Exception {
-        var guide = Files.readString(Path.of("../../docs/how-to/join-a-single-node-cluster.md"));
-        var values = guide.split("```yaml", -1)[1].split("```", -1)[0];
+        var guide = Files.readString(Path.of("../../docs/how-to/connect-clusters.md"));
+        var section = guide.substring(guide.indexOf("## Join a single-node cluster"));
+        var values = section.split("```yaml", -1)[1].split("```", -1)[0];
         var file =
                 Files.writeString(
                         directory.resolve("values.yaml"),

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
         description = {
             "Create the keys for a new fabric and the credentials that its nodes"
                     + " need to start.",
-            "See docs/how-to/enroll-nodes.md for the full procedure."
+            "See docs/how-to/hosts.md for the full procedure."
         },
         footer = {
             "To create a new fabric, run these commands on a trusted host:",
