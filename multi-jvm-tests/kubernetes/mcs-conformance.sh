@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: mcs-conformance.sh [--report | FOCUS]
 # Runs the unmodified conformance suite of the Multi-Cluster Services API, sigs.k8s.io/mcs-api/conformance, on a cluster set
-# of two clusters with real kubelets. See docs/reference/mcs-conformance.md.
+# of two clusters with real kubelets. The results are in docs/reference/compatibility.md.
 # FOCUS is a regular expression that selects specs by name (default: all). --report also copies the suite's report to docs.
 # CLUSTERS is the order of the clusters (default: beijing,shanghai). Most specs export a Service only from the first one.
 # Writes the log and the reports to target/mcs-conformance. The first run builds the suite with Go. Requires root.

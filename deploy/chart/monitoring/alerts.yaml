@@ -1,5 +1,5 @@
 # Prometheus alerting rules for the metrics in docs/reference/metrics.md.
-# See docs/how-to/troubleshooting.md for how to respond to each alert.
+# See docs/troubleshooting.md for how to respond to each alert.
 groups:
 - name: selvedge
   rules:

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Measures how long a single cloud node takes after startup to recover all Node entities without
  * receiving any request. The test uses 200 entities by default, or the number given by {@code
- * -Drecovery.nodes} (see docs/reference/benchmarks.md).
+ * -Drecovery.nodes}.
  */
 @Tag("slow")
 class RecoveryScaleTest {

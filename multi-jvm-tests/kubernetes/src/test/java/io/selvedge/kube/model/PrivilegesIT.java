@@ -29,7 +29,7 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Compares {@code docs/reference/privileges.md} with the chart that Helm renders with every feature
+ * Compares {@code docs/reference/requirements.md} with the chart that Helm renders with every feature
  * enabled, and with the pods that the operator derives from the rendered Fabric.
  */
 @Tag("kubernetes")
@@ -158,19 +158,19 @@ class PrivilegesIT {
         for (var role : objects("Role", "ClusterRole").toList()) {
             var name = role.at("/metadata/name").asText();
             var namespace = role.at("/metadata/namespace").asText();
+            var key = namespace.isEmpty() ? name : name + " in " + namespace;
             for (var rule : role.path("rules")) {
                 var names = words(rule.path("resourceNames"));
-                var key =
-                        "%s%s: %s%s"
-                                .formatted(
-                                        name,
-                                        namespace.isEmpty() ? "" : " in " + namespace,
-                                        words(rule.path("resources")),
-                                        names.isEmpty() ? "" : " named " + names);
-                rule.path("verbs").forEach(verb -> request(key, verb.asText()));
+                var resources =
+                        words(rule.path("resources")) + (names.isEmpty() ? "" : "(" + names + ")");
+                permissions(words(rule.path("verbs")) + ": " + resources)
+                        .forEach(permission -> request(key, permission));
             }
         }
-        assertThat(requested).isEqualTo(documented("Permissions in Kubernetes"));
+        var documented = documented("Permissions in Kubernetes");
+        documented.replaceAll((_, rules) ->
+                rules.stream().flatMap(PrivilegesIT::permissions).collect(Collectors.toSet()));
+        assertThat(requested).isEqualTo(documented);
         assertThat(objects("RoleBinding", "ClusterRoleBinding"))
                 .isNotEmpty()
                 .allSatisfy(binding -> {
@@ -216,16 +216,27 @@ class PrivilegesIT {
         }
     }
 
-    /** Returns the table of a section: the code spans of the second column, by the first column. */
+    /** Returns a section's table: the code spans of the second column, by each one of the first. */
     private static Map<String, Set<String>> documented(String heading) throws IOException {
-        var page = Files.readString(ROOT.resolve("docs/reference/privileges.md"));
-        var section = page.split("\n## " + heading + "\n", 2)[1].split("\n## ", 2)[0];
-        return Pattern.compile("(?m)^\\| `([^`]+)` \\| `([^|]+)` \\| \\S.+\\|$")
-                .matcher(section)
-                .results()
-                .collect(
-                        Collectors.toMap(
-                                row -> row.group(1), row -> Set.of(row.group(2).split("` `", -1))));
+        var page = Files.readString(ROOT.resolve("docs/reference/requirements.md"));
+        var section = page.split("\n### " + heading + "\n", 2)[1].split("\n#", 2)[0];
+        var table = new TreeMap<String, Set<String>>();
+        var rows = Pattern.compile("(?m)^\\| `([^|]+)` \\| `([^|]+)` \\| \\S.+\\|$").matcher(section);
+        while (rows.find()) {
+            for (var key : rows.group(1).split("` `", -1)) {
+                assertThat(table.put(key, Set.of(rows.group(2).split("`( |<br>)`", -1))))
+                        .as("an earlier row for %s", key)
+                        .isNull();
+            }
+        }
+        return table;
+    }
+
+    /** Expands a rule such as {@code get list: nodes pods} into each verb with each resource. */
+    private static Stream<String> permissions(String rule) {
+        var parts = rule.split(": ", 2);
+        return Stream.of(parts[0].split(" ", -1))
+                .flatMap(verb -> Stream.of(parts[1].split(" ", -1)).map(each -> verb + " " + each));
     }
 
     private static JsonNode pod(String name) {

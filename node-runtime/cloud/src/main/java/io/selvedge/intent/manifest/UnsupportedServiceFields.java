@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the fields and values of Services and EndpointSlices that have no effect in Selvedge,
- * including those that a later Kubernetes release adds. The known fields are listed in {@code
- * docs/reference/service-compatibility.md}.
+ * including those that a later Kubernetes release adds. {@code docs/reference/compatibility.md}
+ * summarizes the supported fields.
  */
 final class UnsupportedServiceFields {
     private static final Set<String> SPEC =
