@@ -45,7 +45,7 @@ class GettingStartedIT {
     /** Matches the commands that change nothing, which may be repeated until the lab converges. */
     private static final Pattern READ_ONLY =
             Pattern.compile(
-                    "\\./selvedge (lab status|lab exec \\S+ -- ping|doctor|why-not|service|resolve|history)\\b");
+                    "\\./selvedge (lab status|lab exec \\S+ -- ping|doctor|why-not|service|history)\\b");
 
     @TempDir private Path directory = Path.of("");
 
