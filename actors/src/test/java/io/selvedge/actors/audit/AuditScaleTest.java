@@ -28,8 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the latency of audit queries over a large history: 10,000 events by default, or the
- * number given by {@code -Daudit.events}. Most events belong to
- * one tenth of the tunnels.
+ * number given by {@code -Daudit.events}. Most events belong to one tenth of the tunnels.
  */
 @Tag("slow")
 class AuditScaleTest {

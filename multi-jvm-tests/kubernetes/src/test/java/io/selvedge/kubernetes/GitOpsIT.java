@@ -441,9 +441,7 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
 
     /** Returns the guide's first YAML example that contains a text. */
     private static String example(String text) throws IOException {
-        return Stream.of(
-                        Files.readString(Path.of("../../docs/how-to/install.md"))
-                                .split("```", -1))
+        return Stream.of(Files.readString(Path.of("../../docs/how-to/install.md")).split("```", -1))
                 .filter(block -> block.startsWith("yaml") && block.contains(text))
                 .findFirst()
                 .orElseThrow()

@@ -29,8 +29,8 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Compares {@code docs/reference/requirements.md} with the chart that Helm renders with every feature
- * enabled, and with the pods that the operator derives from the rendered Fabric.
+ * Compares {@code docs/reference/requirements.md} with the chart that Helm renders with every
+ * feature enabled, and with the pods that the operator derives from the rendered Fabric.
  */
 @Tag("kubernetes")
 class PrivilegesIT {
@@ -221,7 +221,8 @@ class PrivilegesIT {
         var page = Files.readString(ROOT.resolve("docs/reference/requirements.md"));
         var section = page.split("\n### " + heading + "\n", 2)[1].split("\n#", 2)[0];
         var table = new TreeMap<String, Set<String>>();
-        var rows = Pattern.compile("(?m)^\\| `([^|]+)` \\| `([^|]+)` \\| \\S.+\\|$").matcher(section);
+        var rows =
+                Pattern.compile("(?m)^\\| `([^|]+)` \\| `([^|]+)` \\| \\S.+\\|$").matcher(section);
         while (rows.find()) {
             for (var key : rows.group(1).split("` `", -1)) {
                 assertThat(table.put(key, Set.of(rows.group(2).split("`( |<br>)`", -1))))
