@@ -65,8 +65,8 @@ class PathsIT {
 
     /**
      * The maximum number of pings, sent 50 ms apart, that a new tunnel may lose. The connector
-     * sends on the new CHILD_SA before the edge has installed it. This is a limit of the product. The
-     * gap lasts about a millisecond on an idle edge, and up to 200 ms on an overloaded edge.
+     * sends on the new CHILD_SA before the edge has installed it. This is a limit of the product.
+     * The gap lasts about a millisecond on an idle edge, and up to 200 ms on an overloaded edge.
      */
     static final int MAX_LOST_PER_NEW_TUNNEL = 4;
 
