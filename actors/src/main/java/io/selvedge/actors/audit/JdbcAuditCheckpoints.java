@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * caller owns. Checkpoints are rows of the journal's snapshot table, with ids such as {@code
  * Audit|Node|beijing/uid-1}. They are therefore part of every backup, and they survive a rebuild of
  * the audit tables.
+ *
+ * <p>To rebuild the audit tables, stop all cloud nodes and empty the tables {@code
+ * akka_projection_offset_store}, {@code history}, {@code audit_fact} and {@code entity_name}. Never
+ * delete rows of the snapshot table, because they replace the events that have expired.
  */
 record JdbcAuditCheckpoints(Connection connection) {
     private static final String PREFIX = "Audit|";
