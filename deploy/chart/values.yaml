@@ -22,7 +22,7 @@ cluster:
   connectorNode: ""
   # A cloud Node that runs the authority and the operator instead of the connector. It must have the
   # label node-role.kubernetes.io/selvedge-authority, and the connectors' label must have the value
-  # 'agent'. An upgrade cannot set or clear it. See docs/how-to/install-for-production.md.
+  # 'agent'. An upgrade cannot set or clear it. See docs/how-to/install.md.
   authorityNode: ""
   # The days for which the audit log retains the reports of nodes and the versions of Services.
   # 0 retains everything. All other events are permanent.
@@ -155,7 +155,7 @@ operator:
   certValidityPeriod: 0
 
 # Whether the chart contains Helm hooks. Set it to false for a tool that would create them as ordinary
-# objects. See docs/how-to/install-with-gitops.md.
+# objects. See docs/how-to/install.md.
 hooks: true
 
 uninstall:

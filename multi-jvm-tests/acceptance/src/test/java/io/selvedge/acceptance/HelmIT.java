@@ -85,10 +85,7 @@ class HelmIT {
         progress.print(
                 "FIGURE from helm install to the first healthy edge: %d s"
                         .formatted(Duration.between(start, firstEdge.get()).toSeconds()));
-        assertThat(
-                        Files.readString(
-                                LabUnderTest.checkout()
-                                        .resolve("docs/how-to/install.md")))
+        assertThat(Files.readString(LabUnderTest.checkout().resolve("docs/how-to/install.md")))
                 .contains(HelmInstaller.COMMANDS);
         checkImageSizesAndSboms();
         checkLeastPrivilege();
