@@ -1,123 +1,127 @@
-# Values have the same names as in FabEdge's chart where possible. For FabEdge's other values, see
-# docs/reference/helm-values.md.
+# docs/reference/helm-values.md is generated from the comments in this file. A value without a comment
+# shares the comment of the previous value. Values have the same names as in FabEdge's chart where possible.
 
-# Set by profiles/production.yaml, to reject values that would weaken that profile.
+# Set by `profiles/production.yaml`, to reject values that would weaken that profile.
 profile: ""
 
 cluster:
-  # Required. The name of the fabric, as passed to 'selvedge enroll authority --fabric'.
-  # Communities refer to nodes as NAME.NODE.
+  # Required. The name of the fabric. Communities refer to nodes as `NAME.NODE`.
   name: ""
-  # host, or member to join another cluster's cluster set. A cluster on its own is a host. See
-  # docs/how-to/connect-clusters.md.
+  # `host`, or `member` to join another cluster's cluster set. See docs/how-to/connect-clusters.md.
   role: host
-  # On a member: the spec.token of this cluster's Cluster object on the host. The chart stores it in
-  # the Secret cluster-token. Leave it empty to create that Secret yourself.
+  # On a member, the `spec.token` of its Cluster object on the host. The chart stores it under the key
+  # `token` of the Secret `cluster-token`. Leave it empty to create that Secret yourself.
   initToken: ""
   # The location of the cluster. Global services prefer endpoints in the same zone, then region.
   zone: ""
   region: ""
-  # Required. The Node that terminates the edges' tunnels and runs the authority. It must have the
-  # label node-role.kubernetes.io/connector. To move to another Node, restore a backup there.
+  # Required. The Node that terminates the edges' tunnels and runs the authority. It needs the label
+  # `node-role.kubernetes.io/connector`. To move to another Node, restore a backup there.
   connectorNode: ""
-  # A cloud Node that runs the authority and the operator instead of the connector. It must have the
-  # label node-role.kubernetes.io/selvedge-authority, and the connectors' label must have the value
-  # 'agent'. An upgrade cannot set or clear it. See docs/how-to/install.md.
+  # A cloud Node that runs the authority and the operator instead of the connector. An upgrade cannot
+  # set or clear it. See docs/how-to/install.md.
   authorityNode: ""
   # The days for which the audit log retains the reports of nodes and the versions of Services.
-  # 0 retains everything. All other events are permanent.
+  # `0` retains everything.
   auditRetentionDays: 400
   # The IP addresses or host names at which edges reach the connector, on UDP ports 500 and 4500 and
   # TCP port 7949. Required, except on a member with a single node.
   connectorPublicAddresses: []
-  # An alternative public UDP port that is forwarded to the connector's port 4500. The default of
-  # 500 uses the standard ports 500 and 4500.
+  # An alternative public UDP port, which you forward to the connector's port 4500. The default uses
+  # the standard ports.
   connectorPublicPort: 500
-  # A TCP port, such as 443, for edges whose UDP traffic is blocked. 0 disables tunnels over TCP.
+  # A TCP port, such as 443, for edges whose UDP traffic is blocked. `0` disables tunnels over TCP.
   connectorTCPPort: 0
   # Runs eight additional IKE daemons on each connector, on UDP ports 4511 to 4518. Enable this for
   # more than a few hundred edges.
   connectorWorkers: false
-  # Rejects tunnels without the post-quantum key exchange ML-KEM, which the images have.
+  # Rejects tunnels without the post-quantum key exchange ML-KEM.
   requirePostQuantum: false
-  # Moves the edges of connectorNode to other connectors. Entries of moreConnectors take drain: true.
+  # Moves the edges of `connectorNode` to other connectors. Entries of `moreConnectors` take `drain: true`.
   connectorDrain: false
-  # Additional connectors. See docs/concepts/paths.md.
-  # Example: [{ node: cloud2, publicAddresses: [203.0.113.10] }]
+  # Additional connectors, such as `[{ node: cloud2, publicAddresses: [203.0.113.10] }]`.
+  # See docs/concepts/paths.md.
   moreConnectors: []
-  # Required. The pod CIDRs of the cluster, for example [10.244.0.0/16].
+  # Required. The pod CIDRs of the cluster, such as `[10.244.0.0/16]`.
   clusterCIDR: []
-  # Required. The Service CIDRs of the cluster, for example [10.96.0.0/12].
+  # Required. The Service CIDRs of the cluster, such as `[10.96.0.0/12]`.
   serviceClusterIPRange: []
-  # The CNI on cloud nodes: flannel, calico, or "" if Selvedge is the CNI on all nodes. It cannot
-  # be changed once set.
+  # The CNI plugin of the cloud nodes: `flannel`, `calico`, or empty for Selvedge. It cannot be changed
+  # once set. See docs/how-to/cloud-cni.md.
   cniType: ""
-  # The IPv4 and IPv6 pools for the pod CIDRs of edges whose Node specifies none, and the prefix
-  # length that each edge gets. A pool is required with Calico.
+  # The IPv4 pool for edges whose Node has no pod CIDR, and the prefix length that each edge gets.
+  # Calico requires a pool.
   edgePodCIDR: ""
   edgeCIDRMaskSize: 24
+  # The same for IPv6.
   edgePodCIDR6: ""
   edgeCIDRMaskSize6: 120
-  # The CIDR for the fabric addresses of nodes. "" selects a free /16 in 100.64.0.0/10.
+  # The CIDR for the fabric addresses of nodes. If empty, a free /16 in 100.64.0.0/10.
   fabricCIDR: ""
-  # Host networks, as { cloud: [...], edges: [...] }. Edge pods can reach cloud nodes, and cloud
+  # Host networks, as `{ cloud: [...], edges: [...] }`. Edge pods can reach cloud nodes, and cloud
   # pods can reach edges, at an InternalIP in these CIDRs.
   nodeCIDRs: {}
-  # The ranges in which other clusters may have pods. [] allows the private ranges. The networks
-  # that this cluster uses itself are always excluded.
+  # The ranges in which other clusters may have pods. If empty, the private ranges.
   remoteCIDRs: []
   # On a host, the ranges from which clusters with overlapping CIDRs get their translated prefixes.
-  # [] uses 10.192.0.0/10 and fd5e:1fed::/32.
+  # If empty, 10.192.0.0/10 and fd5e:1fed::/32.
   translationPool: []
-  # The time after which an offline edge is revoked permanently, such as 30d. "" never revokes.
+  # The time after which an offline edge is revoked permanently, such as `30d`. If empty, never.
   revokeAfterOffline: ""
-  # The API server as HOST:PORT. Set it if no kube-proxy serves the 'kubernetes' Service on the
+  # The API server as `HOST:PORT`. Set it if no kube-proxy serves the Service `kubernetes` on the
   # host that runs the authority.
   apiServer: ""
 
-# The settings of the DNS server on each node. Changes apply without a restart.
+# Changes apply to all nodes without a restart.
 dns:
-  # The DNS servers for specific domains, such as { corp.example: [10.0.0.53, "10.0.0.54:5353"] }.
+  # The DNS servers for specific domains, such as `{ corp.example: [10.0.0.53, "10.0.0.54:5353"] }`.
+  # See docs/concepts/dns.md.
   stubDomains: {}
-  # The DNS servers for all other external names. [] uses each host's resolv.conf.
+  # The DNS servers for all other external names. If empty, each host's `resolv.conf` applies.
   upstreamServers: []
-  # Whether edges answer the queries that their pods send to the kube-dns ClusterIP. Set it to false
-  # if those queries must reach CoreDNS.
+  # Whether edges answer the queries that their pods send to the `kube-dns` ClusterIP. Set it to
+  # `false` if those queries must reach CoreDNS.
   redirectKubeDNS: true
 
-# The CNI directories of a container runtime that does not report them, such as CRI-O. Each node
-# asks containerd for its directories, so it needs neither value.
 cni:
-  # "" uses /etc/cni/net.d.
+  # The CNI directories of a container runtime that does not report them, such as CRI-O. If empty,
+  # `/etc/cni/net.d` and `/opt/cni/bin`.
   confDir: ""
-  # "" uses /opt/cni/bin.
   binDir: ""
 
 networkPolicy:
-  # Whether nodes enforce NetworkPolicy and ClusterNetworkPolicy objects on the pods that Selvedge
-  # attaches. Changes apply without a restart.
+  # Whether nodes enforce network policies on the pods that Selvedge attaches. Changes apply without
+  # a restart.
   enabled: true
 
 image:
-  # The registry with the images that './selvedge images' builds. Use "localhost" for images loaded
-  # with 'ctr images import'.
+  # The registry with the images. Use `localhost` for images loaded with `ctr images import`.
   registry: localhost
-  # The image tag. "" uses the chart's appVersion.
+  # The image tag. If empty, the chart's `appVersion`.
   tag: ""
-  # The names of image pull Secrets in the selvedge namespace.
+  # The names of image pull Secrets in the namespace `selvedge`.
   pullSecrets: []
 
 agent:
-  # DaemonSet, or Pods for standalone pods that need no Kubernetes API access after they have
-  # joined.
+  # `DaemonSet`, or `Pods` for standalone pods that start without the API server after they have joined.
   placement: DaemonSet
-  # Arguments for all edge agents: LOG_LEVEL, SYNC_PERIOD, AUTO_NETWORKING, ENABLE_DNS,
-  # ENABLE_PROXY, DNS_CLUSTER_DOMAIN, DNS_FALLBACK, DISABLED_CHECKS, CNI_BRIDGE_NAME and
-  # DUMMY_INTERFACE_NAME. DNS and the Service proxy are enabled unless set to "false".
+  # Arguments for all edges. To set one for a single node, annotate the Node, as in
+  # `argument.fabedge.io/log-level=4`. A `LOG_LEVEL` of 4 or higher enables debug logging. The other
+  # arguments change the node settings in docs/reference/settings.md:
+  # - `SYNC_PERIOD`: `reconcile.interval`
+  # - `AUTO_NETWORKING`: `lan.announce`
+  # - `ENABLE_DNS`: `dns.enabled`
+  # - `DNS_CLUSTER_DOMAIN`: `dns.domain`
+  # - `DNS_FALLBACK`: `dns.fallback`
+  # - `ENABLE_PROXY`: `services.enabled`
+  # - `DISABLED_CHECKS`: `disabled-checks`
+  # - `CNI_BRIDGE_NAME`: `cni.bridge`
+  # - `DUMMY_INTERFACE_NAME`: `interface`
   args: {}
-  # Overrides the image selvedge-edge, as { repository, tag, digest }. A digest, such as
-  # sha256:0123..., takes precedence over any tag.
+  # Overrides the image `selvedge-edge`, as `{ repository, tag, digest }`. A digest takes precedence
+  # over a tag.
   image: {}
+  # The resources of the edge pods. Set no memory limit, or twice the request. The minimum is 200Mi.
   resources: { requests: { cpu: 50m, memory: 160Mi } }
 
 rollout:
@@ -125,12 +129,13 @@ rollout:
   maxUnavailable: 10%
   # The number or percentage of nodes that may fail before the rollout stops.
   maxFailed: 0
-  # The labels of the nodes that are updated first. Without labels, one node is.
+  # The labels of the nodes that are updated first. Without labels, the operator picks one node.
   canary: {}
   # The time for which the canaries must stay healthy before other nodes follow.
   canarySeconds: 30
 
 cloudAgent:
+  # The resources of the cloud agent pods.
   resources: { requests: { cpu: 50m, memory: 256Mi } }
 
 connector:
@@ -138,60 +143,59 @@ connector:
   logLevel: 3
   # The interval between full checks of the host's network state.
   syncPeriod: 30s
-  # Overrides the image selvedge-cloud, like agent.image.
+  # Overrides the image `selvedge-cloud`, like `agent.image`.
   image: {}
+  # The resources of the connector's pod, and of a separate authority's pod.
   resources: { requests: { cpu: 250m, memory: 512Mi } }
 
 strongswan:
-  # Overrides the image selvedge-strongswan, like agent.image.
+  # Overrides the image `selvedge-strongswan`, like `agent.image`.
   image: {}
 
 operator:
   # With Calico, maintains disabled IPPools for the edges' pod CIDRs. Without them, Calico
   # masquerades traffic to edges.
   autoKeepIPPools: true
-  # The lifetime of node certificates in days; 0 means no expiry. Certificates are renewed over the
-  # fabric, and tunnels do not depend on them.
+  # The lifetime of node certificates in days. `0` means no expiry. Tunnels do not depend on them.
   certValidityPeriod: 0
 
-# Whether the chart contains Helm hooks. Set it to false for a tool that would create them as ordinary
-# objects. See docs/how-to/install.md.
+# Whether the chart contains Helm hooks. Set it to `false` for a tool that would create them as
+# ordinary objects.
 hooks: true
 
 uninstall:
-  # Whether 'helm uninstall' removes Selvedge from all hosts. If false, tunnels and keys remain.
+  # Whether `helm uninstall` removes Selvedge from all hosts. If `false`, tunnels and keys remain.
   hosts: true
-  # Whether 'helm uninstall' also deletes the authority, its audit history and its keys from the
-  # connector. If false, a later installation reuses them.
+  # Whether `helm uninstall` also deletes the authority, its audit log and its keys. If `false`, a
+  # later installation reuses them.
   authority: false
 
 globalServices:
-  # Whether the connector may write the Services, EndpointSlices, GlobalServices and ServiceImports
-  # that global services need, in any namespace. Set it to false if the cluster uses no global services.
+  # Whether the connector may write Services, EndpointSlices, GlobalServices and ServiceImports in any
+  # namespace. Without them, cloud pods cannot resolve global services through CoreDNS.
   writeObjects: true
-  # Whether Selvedge implements the Multi-Cluster Services API (ServiceExport and ServiceImport), and
-  # creates its CRDs if they are missing. Set it to false if another implementation runs in the cluster.
+  # Whether Selvedge implements ServiceExport and ServiceImport, and creates their CRDs if they are
+  # missing. Set it to `false` if another implementation runs in the cluster.
   mcs: true
   # Whether those CRDs are ordinary objects of the chart, which replace any existing ones. Set it for Argo CD.
   manageCRDs: false
 
-# Installs admission policies that reject overlapping CIDRs, and prevent kubelets from changing the
-# fabedge.io annotations and selvedge.io labels of their Nodes. They also limit the connector's write access
-# to the objects of global services and to the tokens in Cluster objects.
+# Installs admission policies that reject overlapping CIDRs, prevent kubelets from changing Selvedge's
+# annotations and labels on their Nodes, and limit the connector's write access.
 admission: true
 
 console:
-  # The users and groups that may open the read-only console without any other permission, as
-  # subjects of a RoleBinding, such as { kind: Group, name: help-desk }. See docs/how-to/monitor.md.
+  # The users and groups that may open the read-only console without any other permission, such as
+  # `[{ kind: Group, name: help-desk }]`.
   viewers: []
 
 monitoring:
   # Creates a PodMonitor for the Prometheus Operator, and lets pods in the cloud read the metrics of
-  # every node through the pod network. See docs/how-to/monitor.md.
+  # every node. See docs/how-to/monitor.md.
   podMonitor: false
-  # The labels by which Prometheus selects the PodMonitor and the rules, such as { release: kps }.
+  # The labels by which Prometheus selects the PodMonitor and the rules, such as `{ release: kps }`.
   labels: {}
-  # Creates a PrometheusRule with alerts, for the Prometheus Operator.
+  # Creates a PrometheusRule with alerts.
   rules: false
-  # Creates a Grafana dashboard, as a ConfigMap with the label grafana_dashboard.
+  # Creates a Grafana dashboard, as a ConfigMap with the label `grafana_dashboard`.
   dashboard: false

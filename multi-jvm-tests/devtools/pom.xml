@@ -42,6 +42,7 @@
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.selvedge</groupId><artifactId>drivers</artifactId><type>test-jar</type><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -73,7 +73,7 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
         return String.format(Locale.ROOT, "%.2f", now.value() / before.value());
     }
 
-    /** Returns the results as the JSON document that {@code docs/reference/cli.md} describes. */
+    /** Returns the results as the JSON document that {@code bench.schema.json} describes. */
     Map<String, Object> document() {
         var document = new LinkedHashMap<String, Object>();
         if (baseline != null) {

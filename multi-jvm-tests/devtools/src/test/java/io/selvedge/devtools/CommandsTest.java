@@ -9,6 +9,7 @@ import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.node.testing.JsonSchemas;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -104,6 +105,12 @@ class CommandsTest {
         }
         assertThat(run("selvedge help")).isEqualTo(help);
         assertThat(run("selvedge help lab cut")).isEqualTo(run("selvedge lab cut --help"));
+    }
+
+    @Test
+    void versionJsonMatchesSchema() {
+        assertThat(JsonSchemas.violations("version.schema.json", run("selvedge version -o json")))
+                .isEmpty();
     }
 
     @Test

@@ -40,7 +40,7 @@ public record LabStatus(
                 ClearTextCounters.total(lab.counters().read()));
     }
 
-    /** Returns the lab status as the JSON document described in {@code docs/reference/cli.md}. */
+    /** Returns the lab status as the JSON document described in {@code lab-status.schema.json}. */
     public Map<String, Object> document() {
         var documents = new ArrayList<Map<String, Object>>();
         nodes.forEach(

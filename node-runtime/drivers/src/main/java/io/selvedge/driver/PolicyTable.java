@@ -59,11 +59,13 @@ public interface PolicyTable extends AutoCloseable {
 
     /** The reason for which a packet was dropped. */
     enum DropReason {
+        /** The server's policies deny the connection. */
         INGRESS,
+        /** The client's policies deny the connection. */
         EGRESS,
-        /** The bridge port is not open yet, or the frame is neither IP nor ARP. */
+        /** The pod's policies are not applied yet, or the frame is neither IP nor ARP. */
         CLOSED_PORT,
-        /** A pod with an open port used an IP or MAC address that is not its own. */
+        /** A pod used an IP or MAC address that is not its own. */
         SPOOFED
     }
 

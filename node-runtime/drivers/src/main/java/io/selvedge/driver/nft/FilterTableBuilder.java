@@ -12,14 +12,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the packet filter's nftables table from its sets and from {@link NftRules}. */
 final class FilterTableBuilder {
-    /** The names of the drop counters, one per reason. */
+    /** The names of the drop counters, one per reason. The metrics page shows the comments. */
     private static final List<String> COUNTERS =
             List.of(
+                    // The packet would have left the host outside a tunnel.
                     "clear_dropped",
+                    // A node exceeded the rate limit for gossip, reports or pings.
                     "flood_dropped",
+                    // A node created or rekeyed tunnels too often.
                     "ike_dropped",
+                    // The source and the destination may not communicate.
                     "pair_dropped",
+                    // The Service has no usable endpoint.
                     "service_dropped",
+                    // The source address does not belong to the sender.
                     "spoof_dropped");
 
     private FilterTableBuilder() {}

@@ -19,13 +19,19 @@ public final class Golden {
     private Golden() {}
 
     public static void assertEquals(String name, String actual) {
-        var file = DIRECTORY.resolve(name);
+        assertEquals(DIRECTORY.resolve(name), actual);
+    }
+
+    /** Compares text with a generated file anywhere in the checkout. */
+    public static void assertEquals(Path file, String actual) {
         try {
             if (Boolean.getBoolean("golden.write")) {
                 Files.createDirectories(file.resolveSibling("."));
                 Files.writeString(file, actual);
             }
-            assertThat(actual).isEqualTo(Files.readString(file));
+            assertThat(actual)
+                    .as("to update %s, run this test with -Dgolden.write=true", file)
+                    .isEqualTo(Files.readString(file));
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }

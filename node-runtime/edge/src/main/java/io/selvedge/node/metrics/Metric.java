@@ -7,7 +7,7 @@ import java.util.Locale;
 
 /**
  * The Prometheus metric families of a node, in the order in which they are exposed. The metric name
- * is derived from the constant's name. {@code docs/reference/metrics.md} lists the same help texts.
+ * is derived from the constant's name. {@code docs/reference/metrics.md} is generated from it.
  */
 enum Metric {
     HEALTH(

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.tree;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.driver.PolicyTable;
+import io.selvedge.node.metrics.MetricFamily;
+import io.selvedge.replication.gossip.RejectionReason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Generates the reference of the metrics from their definitions and the Javadoc of their labels. */
+final class MetricsPage {
+    private static final String PAGE =
+            """
+            # Metrics
+
+            Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
+
+            ## Gauges
+
+            %s
+            ## Counters
+
+            %s
+            ## Histograms
+
+            %s
+            ## Firewall drop reasons
+
+            %s
+            ## Network policy drop reasons
+
+            %s
+            ## Gossip rejection reasons
+
+            %s""";
+
+    private MetricsPage() {}
+
+    static String render() throws IOException {
+        return PAGE.formatted(
+                families("gauge"),
+                families("counter"),
+                families("histogram"),
+                firewallReasons(),
+                reasons(PolicyTable.DropReason.class),
+                reasons(RejectionReason.class));
+    }
+
+    private static String families(String type) {
+        return MetricFamily.all().stream()
+                .filter(family -> family.type().equals(type))
+                .map(family -> {
+                    var labels = "{" + String.join(",", family.labels()) + "}";
+                    return "| `%s%s` | %s |\n"
+                            .formatted(family.name(), labels.replace("{}", ""), family.help());
+                })
+                .collect(joining("", "| Metric | Description |\n|---|---|\n", ""));
+    }
+
+    private static String firewallReasons() throws IOException {
+        return Pattern.compile("(?:// (.*)\\s+)?\"(\\w+)_dropped\"")
+                .matcher(source("FilterTableBuilder"))
+                .results()
+                .map(counter -> item(counter.group(2), counter.group(1)))
+                .collect(joining());
+    }
+
+    /** Lists the constants of an enum, each with the first sentence of its Javadoc. */
+    private static String reasons(Class<? extends Enum<?>> type) throws IOException {
+        var source = source(type.getNestHost().getSimpleName()).replaceAll("\\s*\n *\\*(?!/)", "");
+        var text = new StringBuilder();
+        for (var constant : type.getEnumConstants()) {
+            var javadoc =
+                    Pattern.compile("/\\*\\* ([^.]*\\.)[^*]*\\*/\\s+" + constant.name() + "\\b")
+                            .matcher(source);
+            text.append(
+                    item(
+                            constant.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                            javadoc.find() ? javadoc.group(1) : null));
+        }
+        return text.toString();
+    }
+
+    private static String item(String reason, @Nullable String description) {
+        assertThat(description).as("the comment of the reason %s", reason).isNotNull();
+        return "* `%s`: %s\n".formatted(reason, description);
+    }
+
+    private static String source(String type) throws IOException {
+        var file = SourceTree.types().stream().filter(each -> SourceTree.nameOf(each).equals(type));
+        return Files.readString(file.findFirst().orElseThrow());
+    }
+}
