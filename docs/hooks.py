@@ -4,7 +4,7 @@
 
 * Every Markdown file outside docs/ becomes a page under repository/, so the strict build also checks
   its links and anchors. So does every source file or directory that a page links to.
-* A navigation entry that ends with a slash expands to the remaining pages of that directory.
+* The navigation is derived from the lists in index.md. The strict build fails if they omit a page.
 * Pages with diagrams load the copy of Mermaid that docs/build downloaded.
 """
 
@@ -81,8 +81,7 @@ def on_files(files, config):
 
     for path in MERMAID.iterdir():
         files.append(File.generated(config, f"assets/mermaid/{path.name}", abs_src_path=str(path)))
-    if config.nav:
-        config.nav = _expand_nav(config.nav, {page.src_uri for page in files.documentation_pages()})
+    config.nav = _navigation(files.get_file_from_path("index.md").content_string)
     return files
 
 
@@ -117,16 +116,13 @@ def _source_page(path, root):
     return f"{UNSEARCHABLE}# `{path.relative_to(root)}`\n\n{fence}{path.suffix[1:]}\n{text}\n{fence}\n"
 
 
-def _expand_nav(entries, unlisted):
-    """Replaces each directory entry with its pages that no earlier entry has listed."""
-    expanded = []
-    for entry in entries:
-        if isinstance(entry, dict):
-            ((title, value),) = entry.items()
-            expanded.append({title: _expand_nav(value, unlisted)} if isinstance(value, list) else entry)
-        elif entry.endswith("/"):
-            expanded += sorted(uri for uri in unlisted if posixpath.dirname(uri) + "/" == entry)
-        else:
-            unlisted.discard(entry)
-            expanded.append(entry)
-    return expanded
+def _navigation(index):
+    """Makes a section of each heading, and an entry of each list item. Further links become its children."""
+    navigation = [{"Home": "index.md"}]
+    for line in index.splitlines():
+        if line.startswith("## "):
+            navigation.append({line[3:]: (section := [])})
+        elif line.startswith("* "):
+            (title, page), *children = re.findall(r"\[([^]]+)\]\(([^)]+)\)", line)
+            section.append({title: [page, *(child for _, child in children)] if children else page})
+    return navigation

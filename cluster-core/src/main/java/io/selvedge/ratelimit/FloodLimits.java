@@ -7,7 +7,7 @@ package io.selvedge.ratelimit;
  * TokenBucketRate} are the tokens per period, the period in seconds, and the burst. In this class,
  * "cloud node" means a connector or a node that runs the authority. Cloud agents have the same
  * limits as edges unless stated otherwise. The limits for each writer of records are in {@link
- * RecordQuota}. A test compares all values with {@code docs/reference/limits.md}.
+ * RecordQuota}. A test compares all values with {@code docs/contributing/rate-limits.md}.
  */
 public final class FloodLimits {
     // Limits on the traffic that a node sends. They are lower than the limits that receivers

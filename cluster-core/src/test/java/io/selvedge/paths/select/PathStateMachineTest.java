@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the transitions that {@code docs/concepts/path-state-machine.md} lists. */
+/** Tests the transitions between the states of a path. */
 class PathStateMachineTest {
     /** Each row lists the inputs that are true. The first state is entered at time 0. */
     @ParameterizedTest(name = "{0} with [{1}] and {2} replies at {3} ms -> {4}")

@@ -62,26 +62,47 @@ class DocumentationSiteIT {
     @Test
     void rejectsBrokenLinksInsideAndOutsideDocs(@TempDir Path project) throws IOException {
         Files.writeString(
-                project.resolve("mkdocs.yml"),
-                """
-                INHERIT: %s/mkdocs.yml
-                hooks: [%s/docs/hooks.py]
-                nav: [index.md]
-                """
-                        .formatted(CHECKOUT, CHECKOUT));
-        Files.writeString(
                 Files.createDirectory(project.resolve("docs")).resolve("index.md"),
                 "# Home\n[a](../Missing.java) [b](../NOTES.md#no-section) [c](../NOTES.md#notes)");
         Files.writeString(
                 project.resolve("NOTES.md"),
                 "# Notes\n[d](missing.md) [e](docs/index.md#no-heading) [f](mkdocs.yml)");
 
-        var result =
-                ProcessRunner.run(List.of(BUILD, "--config-file", project + "/mkdocs.yml"), "");
-
-        assertThat(result.code()).isNotZero();
-        assertThat(result.out() + result.err())
+        assertThat(outputOfFailedBuild(project))
                 .contains("Missing.java", "#no-section", "missing.md", "#no-heading")
                 .contains("Aborted with 4 warnings");
+    }
+
+    @Test
+    void derivesNavigationFromIndex() {
+        assertThat(SITE.resolve("limitations.html"))
+                .content()
+                .contains("Get started", "href=\"how-to/connect-clusters.html\" class=\"md-nav__link")
+                .contains("href=\"repository/TESTING.html\" class=\"md-nav__link")
+                .contains("href=\"adr/0001-a-path-is-a-route.html\" class=\"md-nav__link");
+    }
+
+    @Test
+    void rejectsPageThatIndexOmits(@TempDir Path project) throws IOException {
+        var docs = Files.createDirectory(project.resolve("docs"));
+        Files.writeString(docs.resolve("index.md"), "# Home\n## Guides\n* [A](listed.md): a");
+        Files.writeString(docs.resolve("listed.md"), "# A");
+        Files.writeString(docs.resolve("omitted.md"), "# B");
+
+        assertThat(outputOfFailedBuild(project)).contains("omitted.md").doesNotContain("listed.md");
+    }
+
+    private static String outputOfFailedBuild(Path project) throws IOException {
+        Files.writeString(
+                project.resolve("mkdocs.yml"),
+                """
+                INHERIT: %s/mkdocs.yml
+                hooks: [%s/docs/hooks.py]
+                """
+                        .formatted(CHECKOUT, CHECKOUT));
+        var result =
+                ProcessRunner.run(List.of(BUILD, "--config-file", project + "/mkdocs.yml"), "");
+        assertThat(result.code()).isNotZero();
+        return result.out() + result.err();
     }
 }

@@ -66,14 +66,16 @@ final class CliPage {
             """
             # CLI reference
 
-            `selvedge help COMMAND` adds details and examples. In a source checkout, `./selvedge help` also lists the lab and development commands.
+            `selvedge help COMMAND` adds details and examples. Write a `TIME` span as `90s`, `30m` or `1d12h`.
+            In a source checkout, `./selvedge help` also lists the lab and development commands.
 
             %s
 
             ## Common options
 
-            A command connects to the node on this host. Without one, it uses the cluster of the current kubeconfig. Then
-            `--kubeconfig` and `--context` select another cluster, and `--node` selects another pod than the authority's.
+            A command connects to the node on this host. Without one, it uses the cluster of the current kubeconfig. In a cluster,
+            commands that accept `--config` run in the authority's pod, or in the pod that `--node NODE` selects. They then also accept
+            `--kubeconfig` and `--context`. The exceptions are `node`, `join` and `enroll`, which always work on this host.
 
             %s
             %s## Exit codes
@@ -154,10 +156,13 @@ final class CliPage {
                 items.append(item(argument));
             }
         }
+        if (arguments(command).stream().anyMatch(each -> each.isOption() && !each.required())) {
+            synopsis.append(" [OPTIONS]");
+        }
         shared.forEach((earlier, options) ->
                 items.append(
                         earlier.isEmpty()
-                                ? "* [Common](#common-options): %s\n"
+                                ? "* [Common options](#common-options): %s\n"
                                         .formatted(String.join(", ", options))
                                 : "* As for %s: %s\n"
                                         .formatted(link(earlier), String.join(", ", options))));
@@ -183,7 +188,7 @@ final class CliPage {
                         .filter(each -> each.endsWith(name))
                         .findFirst()
                         .orElseThrow(() -> new AssertionError(command + " has no JSON schema"));
-        return " ([Schema](../../%s))".formatted(SourceTree.ROOT.relativize(file));
+        return " ([JSON schema](../../%s))".formatted(SourceTree.ROOT.relativize(file));
     }
 
     /** Returns the command and its subcommands, without those that only group others. */

@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.node.metrics.MetricFamily;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PeerPath;
 import io.selvedge.replication.gossip.RejectionReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Generates the reference of the metrics from their definitions and the Javadoc of their labels. */
@@ -21,6 +24,7 @@ final class MetricsPage {
             # Metrics
 
             Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
+            The same port serves `/healthz`, which fails if a component hangs, and `/readyz`, which fails if the node itself is not [healthy](../concepts/health.md).
 
             ## Gauges
 
@@ -31,13 +35,19 @@ final class MetricsPage {
             ## Histograms
 
             %s
-            ## Firewall drop reasons
+            ## Label values
+
+            * `health` is one of %s.
+            * The `state` of a tunnel is one of %s.
+            * The `path` of a tunnel is one of %s.
+
+            ### Firewall drop reasons
 
             %s
-            ## Network policy drop reasons
+            ### Network policy drop reasons
 
             %s
-            ## Gossip rejection reasons
+            ### Gossip rejection reasons
 
             %s""";
 
@@ -48,6 +58,9 @@ final class MetricsPage {
                 families("gauge"),
                 families("counter"),
                 families("histogram"),
+                values(PathHealth.values()),
+                values(PeerPath.State.values()),
+                values(PeerPath.PathType.values()),
                 firewallReasons(),
                 reasons(PolicyTable.DropReason.class),
                 reasons(RejectionReason.class));
@@ -82,10 +95,18 @@ final class MetricsPage {
                             .matcher(source);
             text.append(
                     item(
-                            constant.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                            label(constant),
                             javadoc.find() ? javadoc.group(1) : null));
         }
         return text.toString();
+    }
+
+    private static String values(Enum<?>[] constants) {
+        return Stream.of(constants).map(each -> "`" + label(each) + "`").collect(joining(", "));
+    }
+
+    private static String label(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private static String item(String reason, @Nullable String description) {

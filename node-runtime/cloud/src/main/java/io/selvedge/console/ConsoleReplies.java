@@ -19,7 +19,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of the console, as described in {@code docs/reference/console-api.md}. The front end
+ * The replies of the console. The front end
  * reads the components by name. {@link ConsoleApi} adds the times {@code now}, {@code at} and
  * {@code asOf}.
  */

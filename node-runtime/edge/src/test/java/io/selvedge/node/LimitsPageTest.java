@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.ratelimit.FloodLimits;
@@ -21,9 +22,9 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the values in {@code docs/reference/limits.md} equal the values in the code. */
+/** Checks that the values in {@code docs/contributing/rate-limits.md} equal the values in the code. */
 class LimitsPageTest {
-    private static final Path PAGE = Path.of("../../docs/reference/limits.md");
+    private static final Path PAGE = Path.of("../../docs/contributing/rate-limits.md");
 
     /** Matches a number with an optional binary unit, or a period without a number. */
     private static final Pattern QUANTITY =
@@ -88,13 +89,11 @@ class LimitsPageTest {
 
     @Test
     void listsDefaultDnsRates() throws IOException {
-        var defaults =
-                Pattern.compile("rate \\{ pod = (\\d+), \\w+ = (\\d+) }")
-                        .matcher(Files.readString(Path.of("src/main/resources/reference.conf")));
-        assertThat(defaults.find()).isTrue();
+        var rates = ConfigFactory.defaultReference().getConfig("selvedge.node.dns.rate");
+
         assertThat(rows())
-                .containsEntry("Pod responses", List.of(Long.valueOf(defaults.group(1)), 1L))
-                .containsEntry("External responses", List.of(Long.valueOf(defaults.group(2)), 1L));
+                .containsEntry("Pod responses", List.of(rates.getLong("pod"), 1L))
+                .containsEntry("External responses", List.of(rates.getLong("external"), 1L));
     }
 
     /** Returns the quantities in the second cell of each table row, by the row's first cell. */

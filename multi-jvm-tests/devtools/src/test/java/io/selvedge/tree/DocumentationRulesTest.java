@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.tree;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Checks the rules for the documentation that CONTRIBUTING.md lists. */
+class DocumentationRulesTest {
+    private static final int MAX_TOTAL_WORDS = 60_000;
+    private static final int MAX_PAGE_WORDS = 1_500;
+    private static final Map<String, Integer> LONGER_PAGES =
+            Map.of("docs/troubleshooting.md", 3_500, "SECURITY.md", 2_000);
+    private static final int MAX_LIMITATIONS = 40;
+
+    private static final String CONTRIBUTOR_PAGE =
+            "docs/(adr|contributing)/.*|(ARCHITECTURE|CONTRIBUTING|TESTING)\\.md";
+
+    /** Matches the lengths that Git prints. Code blocks show keys and pod names in the same form. */
+    private static final String COMMIT_HASH =
+            "(?<![-\\w:])(?=[a-f]*\\d)(?=\\d*[a-f])([0-9a-f]{7,12}|[0-9a-f]{40})(?![-\\w:])";
+
+    private static final String TEST_CLASS =
+            "\\b[A-Z]\\w*[a-z0-9](Test|IT|Properties|Simulation|Contract)\\b";
+
+    /** The text of the Markdown files in {@code docs} and in the root directory, by path. */
+    private static final Map<String, String> PAGES = new TreeMap<>();
+
+    @BeforeAll
+    static void readPages() throws IOException {
+        for (var file : SourceTree.files()) {
+            var path = SourceTree.ROOT.relativize(file).toString();
+            if (path.matches("(docs/.*|[^/]*)\\.md")) {
+                PAGES.put(path, Files.readString(file));
+            }
+        }
+        assertThat(PAGES).containsKeys("README.md", "docs/index.md");
+    }
+
+    @Test
+    void handwrittenPagesAreShort() {
+        assertThat(PAGES.keySet())
+                .filteredOn(path -> !page(path).contains(ReferencePagesTest.NOTICE))
+                .allSatisfy(path ->
+                        assertThat(words(page(path)))
+                                .as("words in %s", path)
+                                .isLessThanOrEqualTo(
+                                        LONGER_PAGES.getOrDefault(path, MAX_PAGE_WORDS)));
+    }
+
+    @Test
+    void allPagesFitTheTotalBudget() {
+        assertThat(PAGES.values().stream().mapToInt(DocumentationRulesTest::words).sum())
+                .isLessThanOrEqualTo(MAX_TOTAL_WORDS);
+    }
+
+    @Test
+    void limitationsAreFewAndOnOnePage() {
+        assertThat(find("(?m)^(\\*|-|\\d+\\.) .*", page("docs/limitations.md")))
+                .hasSizeBetween(1, MAX_LIMITATIONS);
+        assertThat(userPages())
+                .filteredOn(path -> !find("(?m)^##+ Limitations$", page(path)).isEmpty())
+                .as("pages with their own section of limitations")
+                .isEmpty();
+    }
+
+    @Test
+    void userPagesNameNoCommitsOrTestClasses() {
+        assertThat(userPages())
+                .allSatisfy(path -> {
+                    var prose = page(path).replaceAll("(?s)```.*?```", "");
+                    assertThat(find(COMMIT_HASH, prose)).as("commits in %s", path).isEmpty();
+                    var text = page(path).replace(ReferencePagesTest.NOTICE, "");
+                    assertThat(find(TEST_CLASS, text)).as("tests in %s", path).isEmpty();
+                });
+    }
+
+    @Test
+    void indexListsEveryPage() {
+        var lists = String.join("\n", find("(?m)^\\* .*", page("docs/index.md")));
+        var listed =
+                find("(?<=]\\()[^)#]+", lists).stream()
+                        .map(link -> Path.of("docs", link).normalize().toString());
+        assertThat(listed)
+                .containsAll(
+                        PAGES.keySet().stream()
+                                .filter(path -> !path.equals("docs/index.md"))
+                                .toList());
+    }
+
+    private static List<String> userPages() {
+        return PAGES.keySet().stream().filter(path -> !path.matches(CONTRIBUTOR_PAGE)).toList();
+    }
+
+    private static String page(String path) {
+        return PAGES.getOrDefault(path, "");
+    }
+
+    private static int words(String text) {
+        return find("\\S+", text).size();
+    }
+
+    private static List<String> find(String pattern, String text) {
+        return Pattern.compile(pattern).matcher(text).results().map(MatchResult::group).toList();
+    }
+}
