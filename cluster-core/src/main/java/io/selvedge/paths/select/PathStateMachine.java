@@ -3,12 +3,12 @@
 package io.selvedge.paths.select;
 
 /**
- * Decides whether the traffic to one peer uses the direct tunnel or the relay. Not thread-safe; times
- * are milliseconds of a monotonic clock.
+ * Decides whether the traffic to one peer uses the direct tunnel or the relay. Not thread-safe;
+ * times are milliseconds of a monotonic clock.
  *
- * <p>Traffic moves to a direct tunnel only after probes have confirmed it. A reply confirms a tunnel
- * for less time than passes between two probes, so {@link State#RETAINED} is a normal state. The
- * hold-down time continues in every state, and therefore also applies to a replacement tunnel.
+ * <p>Traffic moves to a direct tunnel only after probes have confirmed it. A reply confirms a
+ * tunnel for less time than passes between two probes, so {@link State#RETAINED} is a normal state.
+ * The hold-down time continues in every state, and therefore also applies to a replacement tunnel.
  */
 final class PathStateMachine {
     /** The number of probe replies that confirm a direct tunnel. */

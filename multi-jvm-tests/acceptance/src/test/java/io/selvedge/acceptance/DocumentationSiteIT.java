@@ -77,7 +77,8 @@ class DocumentationSiteIT {
     void derivesNavigationFromIndex() {
         assertThat(SITE.resolve("limitations.html"))
                 .content()
-                .contains("Get started", "href=\"how-to/connect-clusters.html\" class=\"md-nav__link")
+                .contains(
+                        "Get started", "href=\"how-to/connect-clusters.html\" class=\"md-nav__link")
                 .contains("href=\"repository/TESTING.html\" class=\"md-nav__link")
                 .contains("href=\"adr/0001-a-path-is-a-route.html\" class=\"md-nav__link");
     }

@@ -39,7 +39,17 @@ class ArchitecturePageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ARCHITECTURE.md", "SECURITY.md", "TESTING.md", "CONTRIBUTING.md", "docs/contributing/akka.md", "docs/contributing/invariants.md", "docs/contributing/rate-limits.md", "docs/contributing/simulator.md"})
+    @ValueSource(
+            strings = {
+                "ARCHITECTURE.md",
+                "SECURITY.md",
+                "TESTING.md",
+                "CONTRIBUTING.md",
+                "docs/contributing/akka.md",
+                "docs/contributing/invariants.md",
+                "docs/contributing/rate-limits.md",
+                "docs/contributing/simulator.md"
+            })
     void referencedTypesPackagesAndFilesExist(String page) throws IOException {
         var file = SourceTree.ROOT.resolve(page);
         var text = Files.readString(file).replaceAll("(?s)```.*?```", "");

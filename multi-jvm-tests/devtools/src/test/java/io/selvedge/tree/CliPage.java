@@ -80,7 +80,8 @@ final class CliPage {
             %s
             %s## Exit codes
 
-            %s""";
+            %s\
+            """;
 
     private final List<Path> files = SourceTree.files();
 
@@ -219,7 +220,8 @@ final class CliPage {
 
     private static String label(ArgSpec argument) {
         return argument instanceof OptionSpec option
-                ? option.longestName() + (option.arity().max() == 0 ? "" : "=" + option.paramLabel())
+                ? option.longestName()
+                        + (option.arity().max() == 0 ? "" : "=" + option.paramLabel())
                 : argument.paramLabel();
     }
 

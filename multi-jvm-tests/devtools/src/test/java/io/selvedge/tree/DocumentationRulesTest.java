@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +28,9 @@ class DocumentationRulesTest {
     private static final String CONTRIBUTOR_PAGE =
             "docs/(adr|contributing)/.*|(ARCHITECTURE|CONTRIBUTING|TESTING)\\.md";
 
-    /** Matches the lengths that Git prints. Code blocks show keys and pod names in the same form. */
+    /**
+     * Matches the lengths that Git prints. Code blocks show keys and pod names in the same form.
+     */
     private static final String COMMIT_HASH =
             "(?<![-\\w:])(?=[a-f]*\\d)(?=\\d*[a-f])([0-9a-f]{7,12}|[0-9a-f]{40})(?![-\\w:])";
 
@@ -49,13 +53,15 @@ class DocumentationRulesTest {
 
     @Test
     void handwrittenPagesAreShort() {
-        assertThat(PAGES.keySet())
-                .filteredOn(path -> !page(path).contains(ReferencePagesTest.NOTICE))
-                .allSatisfy(path ->
-                        assertThat(words(page(path)))
-                                .as("words in %s", path)
-                                .isLessThanOrEqualTo(
-                                        LONGER_PAGES.getOrDefault(path, MAX_PAGE_WORDS)));
+        var excess = new TreeMap<String, Integer>();
+        PAGES.forEach((path, text) -> {
+            int over = words(text) - LONGER_PAGES.getOrDefault(path, MAX_PAGE_WORDS);
+            if (over > 0 && !text.contains(ReferencePagesTest.NOTICE)) {
+                excess.put(path, over);
+            }
+        });
+
+        assertThat(excess).as("words above the limit").isEmpty();
     }
 
     @Test
@@ -76,26 +82,35 @@ class DocumentationRulesTest {
 
     @Test
     void userPagesNameNoCommitsOrTestClasses() {
-        assertThat(userPages())
-                .allSatisfy(path -> {
-                    var prose = page(path).replaceAll("(?s)```.*?```", "");
-                    assertThat(find(COMMIT_HASH, prose)).as("commits in %s", path).isEmpty();
-                    var text = page(path).replace(ReferencePagesTest.NOTICE, "");
-                    assertThat(find(TEST_CLASS, text)).as("tests in %s", path).isEmpty();
-                });
+        var findings = new ArrayList<String>();
+        for (var path : userPages()) {
+            var text = page(path).replace(ReferencePagesTest.NOTICE, "");
+            var prose = text.replaceAll("(?s)```.*?```", "");
+            find(COMMIT_HASH, prose).forEach(hash -> findings.add(path + ": " + hash));
+            find(TEST_CLASS, text).forEach(name -> findings.add(path + ": " + name));
+        }
+
+        assertThat(findings).isEmpty();
+    }
+
+    @Test
+    void recognizesCommitsAndTestClasses() {
+        assertThat(find(COMMIT_HASH, "At `3f142ed9`, 1000000 pods defaced web-5d4f8c7b9-x2."))
+                .containsExactly("3f142ed9");
+        assertThat(find(TEST_CLASS, "Test with `DemoIT` or ViewTest, under the MIT license."))
+                .containsExactly("DemoIT", "ViewTest");
     }
 
     @Test
     void indexListsEveryPage() {
+        var omitted = new TreeSet<>(PAGES.keySet());
+        omitted.remove("docs/index.md");
         var lists = String.join("\n", find("(?m)^\\* .*", page("docs/index.md")));
-        var listed =
-                find("(?<=]\\()[^)#]+", lists).stream()
-                        .map(link -> Path.of("docs", link).normalize().toString());
-        assertThat(listed)
-                .containsAll(
-                        PAGES.keySet().stream()
-                                .filter(path -> !path.equals("docs/index.md"))
-                                .toList());
+        for (var link : find("(?<=]\\()[^)#]+", lists)) {
+            omitted.remove(Path.of("docs", link).normalize().toString());
+        }
+
+        assertThat(omitted).as("pages that docs/index.md does not list").isEmpty();
     }
 
     private static List<String> userPages() {

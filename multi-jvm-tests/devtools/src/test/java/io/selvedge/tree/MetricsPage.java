@@ -17,7 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Generates the reference of the metrics from their definitions and the Javadoc of their labels. */
+/**
+ * Generates the reference of the metrics from their definitions and the Javadoc of their labels.
+ */
 final class MetricsPage {
     private static final String PAGE =
             """
@@ -49,7 +51,8 @@ final class MetricsPage {
             %s
             ### Gossip rejection reasons
 
-            %s""";
+            %s\
+            """;
 
     private MetricsPage() {}
 
@@ -93,10 +96,7 @@ final class MetricsPage {
             var javadoc =
                     Pattern.compile("/\\*\\* ([^.]*\\.)[^*]*\\*/\\s+" + constant.name() + "\\b")
                             .matcher(source);
-            text.append(
-                    item(
-                            label(constant),
-                            javadoc.find() ? javadoc.group(1) : null));
+            text.append(item(label(constant), javadoc.find() ? javadoc.group(1) : null));
         }
         return text.toString();
     }

@@ -23,7 +23,8 @@ final class SettingsPage {
             `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm values](helm-values.md) instead.
             [reference.conf](../../%s) has further details.
 
-            %s""";
+            %s\
+            """;
 
     private SettingsPage() {}
 
@@ -31,8 +32,7 @@ final class SettingsPage {
         var tables =
                 new OptionTables("Setting")
                         .section(
-                                "General",
-                                "(?!(cni|dns|services|authority|bootstrap|intent)\\.).*")
+                                "General", "(?!(cni|dns|services|authority|bootstrap|intent)\\.).*")
                         .section("CNI", "cni\\..*")
                         .section("DNS and Services", "(dns|services)\\..*")
                         .section("Authority", ".*");

@@ -43,8 +43,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the authenticated requests of the console's front end. Only that front end uses this API, so it may change in any
- * release. Thread-safe. Calls may block on the database and on other nodes.
+ * Answers the authenticated requests of the console's front end. Only that front end uses this API,
+ * so it may change in any release. Thread-safe. Calls may block on the database and on other nodes.
  */
 final class ConsoleApi implements AutoCloseable {
     private static final int MAX_PROBLEMS = 200;

@@ -19,9 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of the console. The front end
- * reads the components by name. {@link ConsoleApi} adds the times {@code now}, {@code at} and
- * {@code asOf}.
+ * The replies of the console. The front end reads the components by name. {@link ConsoleApi} adds
+ * the times {@code now}, {@code at} and {@code asOf}.
  */
 final class ConsoleReplies {
     private ConsoleReplies() {}

@@ -22,7 +22,9 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the values in {@code docs/contributing/rate-limits.md} equal the values in the code. */
+/**
+ * Checks that the values in {@code docs/contributing/rate-limits.md} equal the values in the code.
+ */
 class LimitsPageTest {
     private static final Path PAGE = Path.of("../../docs/contributing/rate-limits.md");
 
