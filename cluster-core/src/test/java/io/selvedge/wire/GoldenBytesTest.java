@@ -15,6 +15,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
 import java.io.IOException;
@@ -24,11 +25,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Compares the encoding of every record type and message with golden files, so that no format
  * changes by accident. Run with {@code -Dselvedge.golden.write=true} to create missing files.
+ * {@code FrozenFieldsTest} fails if the file of a released format is created again with other
+ * content.
  */
 class GoldenBytesTest {
 
@@ -123,6 +127,36 @@ class GoldenBytesTest {
 
         assertThat(ReportMessageCodec.encode(message)).isEqualTo(golden);
         assertThat(ReportMessageCodec.decode(golden)).isEqualTo(message);
+    }
+
+    @Test
+    void policyContentMatchesGoldenBytes() throws IOException, MalformedRecordException {
+        var content = WireExamples.policyContent();
+        var encoded = Bytes.of(PolicyRecordCodec.encode(content));
+        var golden = golden("PolicyContent", encoded);
+
+        assertThat(encoded).isEqualTo(golden);
+        assertThat(PolicyRecordCodec.decode(golden.toArray())).isEqualTo(content);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void datagramsMatchGoldenBytes(SignedEnvelope.Kind kind)
+            throws IOException, MalformedRecordException {
+        var body = Bytes.ofHex("0102");
+        var datagram = SignedEnvelope.sign(kind, SIGNER, body);
+        var golden = golden("Datagram-" + kind, datagram);
+
+        assertThat(datagram).isEqualTo(golden);
+        assertThat(SignedEnvelope.parse(kind, golden).open(new RecordVerifier())).isEqualTo(body);
+    }
+
+    @Test
+    void everyRecordAndMessageTypeHasExample() {
+        assertThat(payloads().stream().<Class<?>>map(Payload::getClass))
+                .containsExactlyInAnyOrder(Payload.class.getPermittedSubclasses());
+        assertThat(messages().<Class<?>>map(GossipMessage::getClass))
+                .containsExactlyInAnyOrder(GossipMessage.class.getPermittedSubclasses());
     }
 
     @Test

@@ -3,19 +3,44 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.ExportedEdge;
+import io.selvedge.model.ExportedService;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.LabelSelector.Operator;
+import io.selvedge.model.LabelSelector.Requirement;
 import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NatMapping;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Action;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.PodAddresses;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
+import io.selvedge.model.RemoteClusterRoutes.State;
+import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
@@ -23,6 +48,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TransportProtocol;
 import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
 import java.util.Collection;
@@ -31,6 +57,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The values that the golden files encode. Each file is named after the type of its value. */
@@ -41,6 +68,145 @@ final class WireExamples {
     private WireExamples() {}
 
     static List<Payload> payloads() {
+        return Stream.of(fabricPayloads(), clusterSetPayloads(), policyPayloads())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static List<Payload> clusterSetPayloads() {
+        var root = RecordPublicKey.ofHex("55".repeat(32));
+        var ikeKey = IkeKey.ofHex("22".repeat(91));
+        var addresses = List.of(address("203.0.113.9"));
+        var routes = new TreeMap<String, RemoteClusterRoutes.Route>();
+        routes.put("a", new RemoteClusterRoutes.Route(State.DOWN, "", 1));
+        routes.put("b", new RemoteClusterRoutes.Route(State.DIRECT, "cloud1", 2));
+        routes.put("c", new RemoteClusterRoutes.Route(State.RELAYED, "cloud2", 3));
+        return List.of(
+                new ClusterSetMembership(
+                        "beijing",
+                        root,
+                        true,
+                        cidrs("10.1.0.0/16"),
+                        cidrs("10.0.0.0/8"),
+                        cidrs("10.99.1.0/24"),
+                        2),
+                new ClusterSetAdmission(
+                        "shanghai",
+                        root,
+                        cidrs("10.192.0.0/16"),
+                        cidrs("10.96.0.0/16"),
+                        Cidr.parse("244.1.0.0/16"),
+                        new TreeSet<>(List.of("shop")),
+                        new TreeMap<>(Map.of("stores", new TreeSet<>(List.of("edge1")))),
+                        false,
+                        cidrs("10.1.0.0/16"),
+                        false,
+                        2,
+                        new AddressTranslation(
+                                new TreeMap<>(
+                                        Map.of(
+                                                Cidr.parse("10.244.0.0/16"),
+                                                Cidr.parse("10.192.0.0/16"))),
+                                new TreeMap<>(
+                                        Map.of(
+                                                Cidr.parse("10.193.0.0/16"),
+                                                Cidr.parse("10.244.0.0/16"))))),
+                new MemberClusterProfile(
+                        "pudong",
+                        "east",
+                        List.of(),
+                        List.of(
+                                new MemberClusterProfile.Connector(
+                                        "cloud1", root, ikeKey, 1, addresses, 4501)),
+                        new TreeMap<>(Map.of("edge1", cidrs("10.192.1.0/24"))),
+                        false),
+                new ExportedService(service()),
+                new RemoteClusterRoutes(routes),
+                new ExportedEdge(
+                        "edge1",
+                        ikeKey,
+                        addresses,
+                        4501,
+                        new NatMapping(address("203.0.113.7"), 14500, false)),
+                new RemoteEdgeTunnels(new TreeSet<>(List.of(new Subject("shanghai", "edge1")))));
+    }
+
+    private static List<Payload> policyPayloads() {
+        var entry = new PolicySnapshotIndex.Entry(2, Bytes.ofHex("0c".repeat(16)));
+        var addresses = new PodAddresses.Entry("shop/till-0", "uid-1", pod().addresses());
+        return List.of(
+                new PolicySnapshotIndex(
+                        true, false, 1_798_000_000, new TreeMap<>(Map.of(3, entry))),
+                new PolicySnapshotBucket(3, 1, Bytes.ofHex("0102")),
+                new NodePods(new TreeMap<>(Map.of("shop/till-0", pod())), 1, 2),
+                new PodAddresses(List.of(addresses), 1, 2, false));
+    }
+
+    /** Returns a bucket's content with every tier, action, operator, protocol and kind of peer. */
+    static PolicySnapshotBucket.Content policyContent() {
+        var values = new TreeSet<>(List.of("till"));
+        var labels =
+                new LabelSelector(
+                        List.of(
+                                new Requirement("a", Operator.IN, values),
+                                new Requirement("b", Operator.NOT_IN, values),
+                                new Requirement("c", Operator.EXISTS, new TreeSet<>()),
+                                new Requirement("d", Operator.DOES_NOT_EXIST, new TreeSet<>())));
+        var selector = PodSelector.inNamespace("shop", labels);
+        var peers =
+                List.<Peer>of(
+                        new Peer.PodSelectorPeer(selector),
+                        new Peer.CidrPeer(Cidr.parse("10.0.0.0/8"), cidrs("10.1.0.0/16")),
+                        new Peer.UnsupportedPeer("domainNames"));
+        var ports =
+                List.<Port>of(
+                        new Port.NumericPortRange(TransportProtocol.TCP, 80, 81),
+                        new Port.NumericPortRange(TransportProtocol.SCTP, 9, 9),
+                        new Port.NamedContainerPort(TransportProtocol.UDP, "dns"));
+        var accept = List.of(new Rule("accept", Action.ACCEPT, peers, ports));
+        var deny = List.of(new Rule("deny", Action.DENY, peers.subList(1, 2), List.of()));
+        var pass = List.of(new Rule("pass", Action.PASS, peers.subList(1, 2), List.of()));
+        var policies =
+                Stream.of(
+                        new NetworkPolicy(
+                                Tier.ADMIN,
+                                "",
+                                "first",
+                                7,
+                                selector,
+                                new TreeMap<>(
+                                        Map.of(Direction.INGRESS, deny, Direction.EGRESS, pass))),
+                        new NetworkPolicy(
+                                Tier.NAMESPACE,
+                                "shop",
+                                "till",
+                                0,
+                                selector,
+                                new TreeMap<>(Map.of(Direction.INGRESS, accept))),
+                        new NetworkPolicy(
+                                Tier.BASELINE,
+                                "",
+                                "last",
+                                9,
+                                selector,
+                                new TreeMap<>(Map.of(Direction.EGRESS, deny))));
+        return new PolicySnapshotBucket.Content(
+                policies.collect(Collectors.toMap(NetworkPolicy::id, policy -> policy)),
+                Map.of("shop", pod().labels()),
+                Map.of("shop/till-0", pod()));
+    }
+
+    private static PodIdentity pod() {
+        return new PodIdentity(
+                "shop",
+                "till-0",
+                "uid-1",
+                new TreeMap<>(Map.of("app", "till")),
+                List.of(new PodIdentity.NamedPort("http", TransportProtocol.TCP, 8080)),
+                List.of(address("10.244.1.7")));
+    }
+
+    private static List<Payload> fabricPayloads() {
         return List.of(
                 settings(),
                 grant(),
@@ -74,7 +240,7 @@ final class WireExamples {
                         RecordPublicKey.ofHex("44".repeat(32))));
     }
 
-    private static Payload service() {
+    private static ServiceSpec service() {
         return new ServiceSpec(
                 "shop",
                 "till",

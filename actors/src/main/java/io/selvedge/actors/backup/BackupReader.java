@@ -59,7 +59,7 @@ public final class BackupReader implements BackupRowSource {
         int version = first.path(BackupWriter.FORMAT).intValue();
         if (version != BackupWriter.VERSION) {
             throw new BackupException(
-                    "backup %s has format version %d, but this build reads only version %d: use the build that created the backup, or create the fabric again"
+                    "backup %s has format version %d, but this build reads only version %d: use the build that created the backup"
                             .formatted(name, version, BackupWriter.VERSION));
         }
         this.header = parse(first, BackupReader::header);

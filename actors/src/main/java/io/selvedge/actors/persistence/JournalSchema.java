@@ -40,7 +40,7 @@ final class JournalSchema {
                             .load());
         } catch (FlywayValidateException mismatch) {
             throw new JournalException(
-                    "%s: %s has a schema that this build cannot use: run the build that created it, or create the fabric again with an empty database (%s)"
+                    "%s: %s has a schema that this build cannot use: run the build that created it, or restore a backup into an empty database (%s)"
                             .formatted(JournalSettings.FIELD, dataSource, oneLine(mismatch)),
                     mismatch);
         } catch (FlywayException failed) {

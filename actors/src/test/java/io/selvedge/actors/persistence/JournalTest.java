@@ -184,7 +184,7 @@ class JournalTest {
                     .migrate();
             var message =
                     settings
-                            + " has a schema that this build cannot use: run the build that created it, or create the fabric again with an empty database";
+                            + " has a schema that this build cannot use: run the build that created it, or restore a backup into an empty database";
 
             assertRejected(settings, singleNode("c1"), message);
             assertThatThrownBy(() ->
