@@ -18,8 +18,9 @@ cluster:
   # Required. The Node that terminates the edges' tunnels and runs the authority. It needs the label
   # `node-role.kubernetes.io/connector`. To move to another Node, restore a backup there.
   connectorNode: ""
-  # A cloud Node that runs the authority and the operator instead of the connector. An upgrade cannot
-  # set or clear it. See docs/how-to/install.md.
+  # A cloud Node that runs the authority and the operator instead of the connector. It needs the label
+  # `node-role.kubernetes.io/selvedge-authority`, and the connectors' label needs the value `agent`.
+  # An upgrade cannot set or clear it. See docs/how-to/install.md.
   authorityNode: ""
   # The days for which the audit log retains the reports of nodes and the versions of Services.
   # `0` retains everything.

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.tree;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
@@ -62,26 +63,6 @@ final class CliPage {
                     "migrate inspect", "migration.schema.json",
                     "why-not", "explain.schema.json");
 
-    private static final String PAGE =
-            """
-            # CLI reference
-
-            `selvedge help COMMAND` adds details and examples. Write a `TIME` span as `90s`, `30m` or `1d12h`.
-            In a source checkout, `./selvedge help` also lists the lab and development commands.
-
-            %s
-
-            ## Common options
-
-            A command connects to the node on this host. Without one, it uses the cluster of the current kubeconfig. In a cluster,
-            commands that accept `--config` run in the authority's pod, or in the pod that `--node NODE` selects. They then also accept
-            `--kubeconfig` and `--context`. The exceptions are `node`, `join` and `enroll`, which always work on this host.
-
-            %s
-            %s## Exit codes
-
-            %s\
-            """;
 
     private final List<Path> files = SourceTree.files();
 
@@ -102,7 +83,8 @@ final class CliPage {
                     GROUP_MEMBER
                             .matcher(group.group(2))
                             .results()
-                            .flatMap(name -> runnable(root.getSubcommands().get(name.group(1))))
+                            .map(name -> requireNonNull(root.getSubcommands().get(name.group(1))))
+.flatMap(CliPage::runnable)
                             .toList());
         }
         OMITTED_GROUPS.forEach(groups::remove);
@@ -119,7 +101,25 @@ final class CliPage {
                 Arrays.stream(ExitCode.values())
                         .map(each -> "* `%d`: %s\n".formatted(each.code(), each.meaning()))
                         .collect(joining());
-        return PAGE.formatted(String.join("\n", contents), common, commands, exitCodes);
+        return """
+        # CLI reference
+
+        `selvedge help COMMAND` adds details and examples. Write a `TIME` span as `90s`, `30m` or `1d12h`.
+        In a source checkout, `./selvedge help` also lists the lab and development commands.
+
+        %s
+
+        ## Common options
+
+        A command connects to the node on this host. Without one, it uses the cluster of the current kubeconfig. In a cluster,
+        commands that accept `--config` run in the authority's pod, or in the pod that `--node NODE` selects. They then also accept
+        `--kubeconfig` and `--context`. The exceptions are `node`, `join` and `enroll`, which always work on this host.
+
+        %s
+        %s## Exit codes
+
+        %s\
+        """.formatted(String.join("\n", contents), common, commands, exitCodes);
     }
 
     /** Lists each common option with the description that most commands give it. */

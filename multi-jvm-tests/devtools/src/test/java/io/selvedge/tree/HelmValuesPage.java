@@ -14,22 +14,6 @@ import java.util.regex.Pattern;
 final class HelmValuesPage {
     private static final Path CHART = SourceTree.ROOT.resolve("deploy/chart");
     private static final Pattern ENTRY = Pattern.compile("( *)(\\w+): ?(.*)");
-    private static final String PAGE =
-            """
-            # Helm values
-
-            Set these values with `--set` or `--values` of `selvedge install`, `selvedge upgrade` or Helm.
-            The chart rejects unknown values. [Customize an installation](../how-to/install.md) has examples.
-
-            %s## FabEdge values
-
-            The values above that also exist in FabEdge have the same meaning. Unlike in FabEdge, DNS and Services
-            are enabled by default, and outgoing traffic is always masqueraded. Other keys of `agent.args` have no effect.
-
-            The chart accepts only FabEdge's defaults for %s. For any other value, it prints the fix.
-
-            The chart ignores %s.
-            """;
 
     private HelmValuesPage() {}
 
@@ -61,7 +45,21 @@ final class HelmValuesPage {
                 }
             }
         }
-        return PAGE.formatted(
+        return """
+        # Helm values
+
+        Set these values with `--set` or `--values` of `selvedge install`, `selvedge upgrade` or Helm.
+        The chart rejects unknown values. [Customize an installation](../how-to/install.md) has examples.
+
+        %s## FabEdge values
+
+        The values above that also exist in FabEdge have the same meaning. Unlike in FabEdge, DNS and Services
+        are enabled by default, and outgoing traffic is always masqueraded. Other keys of `agent.args` have no effect.
+
+        The chart accepts only FabEdge's defaults for %s. For any other value, it prints the fix.
+
+        The chart ignores %s.
+        """.formatted(
                 tables.render(), String.join(", ", restricted), String.join(", ", ignored));
     }
 

@@ -21,43 +21,41 @@ import org.jspecify.annotations.Nullable;
  * Generates the reference of the metrics from their definitions and the Javadoc of their labels.
  */
 final class MetricsPage {
-    private static final String PAGE =
-            """
-            # Metrics
-
-            Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
-            The same port serves `/healthz`, which fails if a component hangs, and `/readyz`, which fails if the node itself is not [healthy](../concepts/health.md).
-
-            ## Gauges
-
-            %s
-            ## Counters
-
-            %s
-            ## Histograms
-
-            %s
-            ## Label values
-
-            * `health` is one of %s.
-            * The `state` of a tunnel is one of %s.
-            * The `path` of a tunnel is one of %s.
-
-            ### Firewall drop reasons
-
-            %s
-            ### Network policy drop reasons
-
-            %s
-            ### Gossip rejection reasons
-
-            %s\
-            """;
 
     private MetricsPage() {}
 
     static String render() throws IOException {
-        return PAGE.formatted(
+        return """
+        # Metrics
+
+        Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
+        The same port serves `/healthz`, which fails if a component hangs, and `/readyz`, which fails if the node itself is not [healthy](../concepts/health.md).
+
+        ## Gauges
+
+        %s
+        ## Counters
+
+        %s
+        ## Histograms
+
+        %s
+        ## Label values
+
+        * `health` is one of %s.
+        * The `state` of a tunnel is one of %s.
+        * The `path` of a tunnel is one of %s.
+
+        ### Firewall drop reasons
+
+        %s
+        ### Network policy drop reasons
+
+        %s
+        ### Gossip rejection reasons
+
+        %s\
+        """.formatted(
                 families("gauge"),
                 families("counter"),
                 families("histogram"),

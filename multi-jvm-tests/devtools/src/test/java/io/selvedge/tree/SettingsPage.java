@@ -15,16 +15,6 @@ import java.util.regex.Pattern;
 final class SettingsPage {
     private static final String SOURCE = "node-runtime/edge/src/main/resources/reference.conf";
     private static final Pattern WITHOUT_DEFAULT = Pattern.compile("# (intent\\.\\S+): (.*)");
-    private static final String PAGE =
-            """
-            # Node settings
-
-            A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
-            `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm values](helm-values.md) instead.
-            [reference.conf](../../%s) has further details.
-
-            %s\
-            """;
 
     private SettingsPage() {}
 
@@ -48,7 +38,15 @@ final class SettingsPage {
                 .matcher(source)
                 .results()
                 .forEach(setting -> tables.add(setting.group(1), "", List.of(setting.group(2))));
-        return PAGE.formatted(SOURCE, tables.render());
+        return """
+        # Node settings
+
+        A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
+        `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm values](helm-values.md) instead.
+        [reference.conf](../../%s) has further details.
+
+        %s\
+        """.formatted(SOURCE, tables.render());
     }
 
     private static String text(ConfigValue value) {
