@@ -63,7 +63,6 @@ final class CliPage {
                     "migrate inspect", "migration.schema.json",
                     "why-not", "explain.schema.json");
 
-
     private final List<Path> files = SourceTree.files();
 
     /** The command under which each list item has appeared, or "" for a common option. */
@@ -84,7 +83,7 @@ final class CliPage {
                             .matcher(group.group(2))
                             .results()
                             .map(name -> requireNonNull(root.getSubcommands().get(name.group(1))))
-.flatMap(CliPage::runnable)
+                            .flatMap(CliPage::runnable)
                             .toList());
         }
         OMITTED_GROUPS.forEach(groups::remove);
@@ -119,7 +118,8 @@ final class CliPage {
         %s## Exit codes
 
         %s\
-        """.formatted(String.join("\n", contents), common, commands, exitCodes);
+        """
+                .formatted(String.join("\n", contents), common, commands, exitCodes);
     }
 
     /** Lists each common option with the description that most commands give it. */

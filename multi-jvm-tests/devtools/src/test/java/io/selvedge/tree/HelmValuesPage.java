@@ -59,8 +59,9 @@ final class HelmValuesPage {
         The chart accepts only FabEdge's defaults for %s. For any other value, it prints the fix.
 
         The chart ignores %s.
-        """.formatted(
-                tables.render(), String.join(", ", restricted), String.join(", ", ignored));
+        """
+                .formatted(
+                        tables.render(), String.join(", ", restricted), String.join(", ", ignored));
     }
 
     /** Adds the values to the tables, and returns their keys. The file has two levels of keys. */

@@ -55,16 +55,17 @@ final class MetricsPage {
         ### Gossip rejection reasons
 
         %s\
-        """.formatted(
-                families("gauge"),
-                families("counter"),
-                families("histogram"),
-                values(PathHealth.values()),
-                values(PeerPath.State.values()),
-                values(PeerPath.PathType.values()),
-                firewallReasons(),
-                reasons(PolicyTable.DropReason.class),
-                reasons(RejectionReason.class));
+        """
+                .formatted(
+                        families("gauge"),
+                        families("counter"),
+                        families("histogram"),
+                        values(PathHealth.values()),
+                        values(PeerPath.State.values()),
+                        values(PeerPath.PathType.values()),
+                        firewallReasons(),
+                        reasons(PolicyTable.DropReason.class),
+                        reasons(RejectionReason.class));
     }
 
     private static String families(String type) {

@@ -28,7 +28,7 @@ final class SettingsPage {
                         .section("Authority", ".*");
         var source = Files.readString(SourceTree.ROOT.resolve(SOURCE));
         ConfigFactory.parseString(source).getConfig("selvedge.node").entrySet().stream()
-                .sorted(Comparator.comparing(entry -> entry.getValue().origin().lineNumber()))
+                .sorted(Comparator.comparingInt(entry -> entry.getValue().origin().lineNumber()))
                 .forEach(entry ->
                         tables.add(
                                 entry.getKey(),
@@ -46,7 +46,8 @@ final class SettingsPage {
         [reference.conf](../../%s) has further details.
 
         %s\
-        """.formatted(SOURCE, tables.render());
+        """
+                .formatted(SOURCE, tables.render());
     }
 
     private static String text(ConfigValue value) {
