@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *
  * @param directory the directory {@code /proc/PID}
  */
-record ProcessStats(Path directory) {
+public record ProcessStats(Path directory) {
     /**
      * The clock ticks per second in proc(5). Linux always reports this rate to programs, regardless
      * of its internal tick rate.
@@ -28,12 +28,12 @@ record ProcessStats(Path directory) {
      */
     private static final int UTIME_INDEX = 11;
 
-    long id() {
+    public long id() {
         return Long.parseLong(String.valueOf(directory.getFileName()));
     }
 
     /** Returns a reader for the {@code /proc} statistics of the process with the given ID. */
-    static ProcessStats of(long pid) {
+    public static ProcessStats of(long pid) {
         return new ProcessStats(Path.of("/proc/" + pid));
     }
 
@@ -50,7 +50,7 @@ record ProcessStats(Path directory) {
     }
 
     /** Returns the command name, or an empty string if the process has exited. */
-    String name() {
+    public String name() {
         try {
             return Files.readString(directory.resolve("comm")).strip();
         } catch (IOException exited) {
@@ -84,7 +84,7 @@ record ProcessStats(Path directory) {
     }
 
     /** Returns a numeric field from the process's status file. */
-    long number(String field) {
+    public long number(String field) {
         try {
             return number("status", field);
         } catch (IOException exited) {

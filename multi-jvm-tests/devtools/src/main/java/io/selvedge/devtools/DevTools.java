@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.devtools;
 
+import io.selvedge.soak.SoakCommand;
 import io.selvedge.bench.BenchCommand;
 import io.selvedge.cli.CliExtension;
 import io.selvedge.cli.LabSelector;
@@ -20,7 +21,7 @@ import picocli.CommandLine;
  * {@code --lab} option to {@link Selvedge}.
  */
 public final class DevTools implements CliExtension {
-    private static final String LAB_COMMANDS = "demo lab";
+    private static final String LAB_COMMANDS = "demo lab soak";
     private static final String DEVELOPMENT_COMMANDS =
             "build check test simulate bench fuzz mutations images package release";
 
@@ -74,7 +75,8 @@ public final class DevTools implements CliExtension {
             case "package" -> new HelpOnlyCommand.BuildPackage();
             case "release" -> new HelpOnlyCommand.BuildRelease();
             case "simulate" -> new SimulateCommand();
-            case "test" -> new HelpOnlyCommand.RunTests();
+            case "soak" -> new SoakCommand();
+ case "test" -> new HelpOnlyCommand.RunTests();
             default -> throw LazySubcommands.unknown(name);
         };
     }

@@ -13,21 +13,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves diagnostics for failed demo steps in a directory that outlives the lab. It saves the node
+ * Saves diagnostics for failed steps of a demo or a soak in a directory that outlives the lab. It saves the node
  * statuses, nftables rules and routes at the time of each failure, and the complete logs at the
  * end.
  */
-final class FailureDiagnostics {
+public final class FailureDiagnostics {
     private static final int MAX_LOG_LINES = 4;
 
     private final ProgressPrinter progress;
     private @Nullable Path directory;
 
-    FailureDiagnostics(ProgressPrinter progress) {
+    public FailureDiagnostics(ProgressPrinter progress) {
         this.progress = progress;
     }
 
-    void recordFailure(Lab lab, int step) {
+    public void recordFailure(Lab lab, int step) {
         for (var node : lab.topology().nodes()) {
             var warnings =
                     lab.process(node.name()).logTail(2000).stream()
@@ -59,7 +59,7 @@ final class FailureDiagnostics {
     /**
      * Saves the lab's log files if any step has failed. Call this method before the lab is removed.
      */
-    void close(Lab lab) {
+    public void close(Lab lab) {
         if (directory == null) {
             return;
         }

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.soak;
+
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
+import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.lab.demo.DemoCommand;
+import io.selvedge.lab.demo.FailureDiagnostics;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code selvedge soak}. Requires root and gnuplot. */
+@Command(
+        name = "soak",
+        description = {
+            "Run a lab with continual changes and random faults, and plot the result. Requires root.",
+            "The lab has two connectors, and four edges on weak links. Exits with 1 if a packet is sent in clear text or passes against a policy, or if reachable pods do not connect for 30 seconds."
+        },
+        footer = {"  selvedge soak", "  selvedge soak --duration 2h --seed 7"})
+public final class SoakCommand implements Callable<Integer> {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    private static final long SAMPLE_SECONDS = 20;
+    private static final int MAX_DIAGNOSTICS = 20;
+
+    @Option(names = "--duration", paramLabel = "TIME", converter = DurationArgument.TimeoutConverter.class,
+            description = "Length of the run, which is rounded up to rounds of 4 minutes (default: 20m).")
+    Duration duration = Duration.ofMinutes(20);
+
+    @Option(names = "--seed", paramLabel = "N", description = "Seed of the changes and faults (default: random).")
+    long seed = new SplittableRandom().nextLong(1_000_000);
+
+    @Option(names = "--output-dir", paramLabel = "DIR", description = "Directory for report.html, the samples and the event log (default: target/soak).")
+    Path output = Path.of("target/soak");
+
+    @Option(names = "--lab", paramLabel = "NAME", description = "Name of the lab, for commands such as 'selvedge doctor --lab NAME' (default: soak).")
+    String name = "soak";
+
+    private final ProgressPrinter progress = new ProgressPrinter(System.out);
+
+    @Override
+    public Integer call() throws IOException {
+        Files.createDirectories(output);
+        ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
+        var session = LabSession.of(name, progress);
+        try (var _ = new InterruptGuard()) {
+            var lab = session.up(DemoCommand.example("examples/soak"), (_, _) -> List.of(), START_TIMEOUT);
+            var diagnostics = new FailureDiagnostics(progress);
+            try {
+                if (!lab.awaitHealthy(START_TIMEOUT)) {
+                    throw new LabException("the lab did not become healthy: " + lab.unhealthyNodes());
+                }
+                var report = run(lab, diagnostics);
+                InterruptGuard.runCleanup(() -> write(report));
+                return (report.violations().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
+            } finally {
+                InterruptGuard.runCleanup(() -> diagnostics.close(lab));
+                session.down();
+            }
+        }
+    }
+
+    private void write(SoakReport report) {
+        try {
+            report.summary().forEach(progress::print);
+            progress.print("wrote " + report.write(output));
+        } catch (IOException e) {
+            throw new LabException("failed to write the report in " + output + ": " + e, e);
+        }
+    }
+
+    private SoakReport run(Lab lab, FailureDiagnostics diagnostics) throws IOException {
+        var log = new SoakLog(output, progress);
+        var nodes = lab.topology().nodes().stream()
+                .map(node -> new SoakModel.Node(node.name(), node.site(), !lab.fabric().member(node.name()).isEdge())).toList();
+        var model = new SoakModel(nodes, log::now);
+        try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
+            var sampler = new SoakSampler(lab, log, prober);
+            var timer = Executors.newSingleThreadScheduledExecutor();
+            var diagnosed = new java.util.concurrent.atomic.AtomicInteger();
+            var saved = new java.util.concurrent.atomic.AtomicInteger();
+            var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
+            var _ = timer.scheduleWithFixedDelay(() -> {
+                int count = log.violations().size();
+                if (diagnosed.getAndSet(count) < count && saved.incrementAndGet() <= MAX_DIAGNOSTICS) {
+                    diagnostics.recordFailure(lab.reload(), count);
+                }
+            }, 1, 1, TimeUnit.SECONDS);
+            try {
+                play(lab, new SoakLab(lab, model, prober, log), log);
+            } catch (LabException e) {
+                log.violation("the soak ended early: " + e.getMessage());
+            } finally {
+                InterruptGuard.runCleanup(timer::close);
+            }
+            InterruptGuard.runCleanup(sampler::sample);
+            var probes = sampler.totals();
+            if (!probes.containsKey(SoakProber.Kind.REACHABLE)) {
+                log.violation("no connection was checked");
+            }
+            return new SoakReport(seed, log.now(), probes, sampler.clearTextPackets(), log.violations(), log.events(), log.samples());
+        }
+    }
+
+    private void play(Lab lab, SoakLab soak, SoakLog log) {
+        long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
+        progress.print("running %d rounds with seed %d; the events are in %s".formatted(rounds, seed, output.resolve("events.log")));
+        soak.populate();
+        for (int round = 0; round < rounds; round++) {
+            if (round > 0 && round >= rounds / 8) {
+                soak.spareTwoNodes();
+            }
+            long start = log.now();
+            boolean recovered = false;
+            for (var step : SoakSchedule.round(seed, round)) {
+                Await.sleep(Duration.ofMillis(start + step.at() - log.now()));
+                if (!recovered && step.at() >= SoakSchedule.FAULT_MILLIS) {
+                    soak.recover();
+                    recovered = true;
+                }
+                soak.apply(step.event());
+            }
+            Await.sleep(Duration.ofMillis(start + SoakSchedule.ROUND_MILLIS - log.now()));
+            progress.print("round %d of %d: %d violations so far".formatted(round + 1, rounds, log.violations().size()));
+        }
+        if (!lab.awaitHealthy(START_TIMEOUT)) {
+            log.violation("the nodes did not become healthy at the end: " + lab.unhealthyNodes());
+        }
+    }
+}
