@@ -63,7 +63,7 @@ fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The default level uses no class archives, like a first demo.
   packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}") archives=(cli node cloud)
 fi
-! is_in lab "${groups[@]}" || packages+=(chromium chromium-driver fonts-inter) # for ConsoleIT
+! is_in lab "${groups[@]}" || packages+=(chromium chromium-driver fonts-inter gnuplot-nox) # for ConsoleIT and SoakIT
 [[ ,${only:-${full:+kubernetes}}, != *,kubernetes,* ]] || programs=(coredns kubelet kube-proxy helm3 helm4 containerd multus) # Single classes fetch their own.
 install_packages
 

@@ -119,8 +119,9 @@ public final class SoakCommand implements Callable<Integer> {
 
     private void play(Lab lab, SoakLab soak, SoakLog log) {
         long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
-        progress.print("running %d rounds with seed %d; the events are in %s".formatted(rounds, seed, output.resolve("events.log")));
+        progress.print("running %d round%s with seed %d; the events are in %s".formatted(rounds, rounds == 1 ? "" : "s", seed, output.resolve("events.log")));
         soak.populate();
+Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
         for (int round = 0; round < rounds; round++) {
             if (round > 0 && round >= rounds / 8) {
                 soak.spareTwoNodes();
