@@ -25,20 +25,38 @@ class SoakIT {
     private static final String LAB = "soakit";
 
     @Test
-    void reportsEachKindOfViolationAndCleansUp(@TempDir Path directory) throws IOException, InterruptedException {
+    void reportsEachKindOfViolationAndCleansUp(@TempDir Path directory)
+            throws IOException, InterruptedException {
         var session = LabSession.of(LAB, new ProgressPrinter(System.out));
-        var soak = ForkedSelvedge.start(directory.resolve("out"), "soak", "--duration=4m", "--seed=1", "--lab=" + LAB, "--output-dir=" + directory);
+        var soak =
+                ForkedSelvedge.start(
+                        directory.resolve("out"),
+                        "soak",
+                        "--duration=4m",
+                        "--seed=1",
+                        "--lab=" + LAB,
+                        "--output-dir=" + directory);
         try {
-            Await.require(Duration.ofMinutes(4), "the soak did not start", () -> soak.readOutput().contains("running 1 round"));
+            Await.require(
+                    Duration.ofMinutes(4),
+                    "the soak did not start",
+                    () -> soak.readOutput().contains("running 1 round"));
             var lab = session.open();
             lab.netns("box-plant").run("ping", "-c1", "-W1", "10.244.1.200");
-            lab.netns("cloud1").nft("table inet planted { chain forward { type filter hook forward priority 0; udp dport 9000 drop; }; }\n");
-            var ended = Await.until(Duration.ofMinutes(9), () -> {
-                for (int policy = 0; policy < 3; policy++) {
-                    Lab.delete(lab.intentDirectory().resolve("policy-" + policy + ".yaml"));
-                }
-                return !soak.process().isAlive();
-            });
+            lab.netns("cloud1")
+                    .nft(
+                            "table inet planted { chain forward { type filter hook forward priority 0; udp dport 9000 drop; }; }\n");
+            var ended =
+                    Await.until(
+                            Duration.ofMinutes(9),
+                            () -> {
+                                for (int policy = 0; policy < 3; policy++) {
+                                    Lab.delete(
+                                            lab.intentDirectory()
+                                                    .resolve("policy-" + policy + ".yaml"));
+                                }
+                                return !soak.process().isAlive();
+                            });
             assertThat(ended).as(soak.readOutput()).isTrue();
         } finally {
             soak.interrupt();
@@ -48,7 +66,10 @@ class SoakIT {
         assertThat(soak.process().exitValue()).as(soak.readOutput()).isOne();
         var report = Files.readString(directory.resolve("report.html"));
         assertThat(report)
-                .contains("FAILED", "packets were sent in clear text", "against a policy or a Community")
+                .contains(
+                        "FAILED",
+                        "packets were sent in clear text",
+                        "against a policy or a Community")
                 .contains("did not reach cloud1-", "<svg", "IKE daemons: threads", "Disk use")
                 .doesNotContain("ended early", "failed to measure", "did not reach the DNS name");
         assertThat(session.exists()).isFalse();

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.devtools;
 
-import io.selvedge.soak.SoakCommand;
 import io.selvedge.bench.BenchCommand;
 import io.selvedge.cli.CliExtension;
 import io.selvedge.cli.LabSelector;
@@ -13,6 +12,7 @@ import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
 import io.selvedge.sim.SimulateCommand;
+import io.selvedge.soak.SoakCommand;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -76,7 +76,7 @@ public final class DevTools implements CliExtension {
             case "release" -> new HelpOnlyCommand.BuildRelease();
             case "simulate" -> new SimulateCommand();
             case "soak" -> new SoakCommand();
- case "test" -> new HelpOnlyCommand.RunTests();
+            case "test" -> new HelpOnlyCommand.RunTests();
             default -> throw LazySubcommands.unknown(name);
         };
     }

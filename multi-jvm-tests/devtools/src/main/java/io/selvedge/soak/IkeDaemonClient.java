@@ -22,7 +22,11 @@ record IkeDaemonClient(Path directory) {
     /** Returns the daemons that a node has ever started, sorted by name. */
     static List<IkeDaemonClient> of(Lab lab, String node) {
         try (var directories = Files.list(lab.files().resolve("nodes/" + node + "/data"))) {
-            return directories.filter(each -> Files.exists(each.resolve("charon.vici"))).sorted().map(IkeDaemonClient::new).toList();
+            return directories
+                    .filter(each -> Files.exists(each.resolve("charon.vici")))
+                    .sorted()
+                    .map(IkeDaemonClient::new)
+                    .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -42,10 +46,14 @@ record IkeDaemonClient(Path directory) {
         }
     }
 
-    /** Returns the number of IKE SAs and CHILD_SAs, which is zero if the daemon does not respond. */
+    /**
+     * Returns the number of IKE SAs and CHILD_SAs, which is zero if the daemon does not respond.
+     */
     int countSas() {
         try (var vici = connect()) {
-            return ikeSas(vici).stream().mapToInt(sa -> 1 + sa.section("child-sas").sections().size()).sum();
+            return ikeSas(vici).stream()
+                    .mapToInt(sa -> 1 + sa.section("child-sas").sections().size())
+                    .sum();
         } catch (IOException stopped) {
             return 0;
         }
@@ -58,7 +66,11 @@ record IkeDaemonClient(Path directory) {
             for (var sa : ikeSas(vici)) {
                 for (var each : ike ? List.of(sa) : sa.section("child-sas").sections().values()) {
                     if (Set.of("ESTABLISHED", "INSTALLED").contains(each.text("state", ""))) {
-                        vici.call("rekey", ViciMessage.builder().put(ike ? "ike-id" : "child-id", each.text("uniqueid", "")).build());
+                        vici.call(
+                                "rekey",
+                                ViciMessage.builder()
+                                        .put(ike ? "ike-id" : "child-id", each.text("uniqueid", ""))
+                                        .build());
                         started++;
                     }
                 }
@@ -74,6 +86,8 @@ record IkeDaemonClient(Path directory) {
     }
 
     private static List<ViciMessage> ikeSas(ViciClient vici) throws IOException {
-        return vici.stream("list-sas", "list-sa", ViciMessage.EMPTY).stream().flatMap(event -> event.sections().values().stream()).toList();
+        return vici.stream("list-sas", "list-sa", ViciMessage.EMPTY).stream()
+                .flatMap(event -> event.sections().values().stream())
+                .toList();
     }
 }

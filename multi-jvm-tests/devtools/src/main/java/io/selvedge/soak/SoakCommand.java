@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
@@ -38,17 +39,32 @@ public final class SoakCommand implements Callable<Integer> {
     private static final long SAMPLE_SECONDS = 20;
     private static final int MAX_DIAGNOSTICS = 20;
 
-    @Option(names = "--duration", paramLabel = "TIME", converter = DurationArgument.TimeoutConverter.class,
-            description = "Length of the run, which is rounded up to rounds of 4 minutes (default: 20m).")
+    @Option(
+            names = "--duration",
+            paramLabel = "TIME",
+            converter = DurationArgument.TimeoutConverter.class,
+            description =
+                    "Length of the run, which is rounded up to rounds of 4 minutes (default: 20m).")
     Duration duration = Duration.ofMinutes(20);
 
-    @Option(names = "--seed", paramLabel = "N", description = "Seed of the changes and faults (default: random).")
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            description = "Seed of the changes and faults (default: random).")
     long seed = new SplittableRandom().nextLong(1_000_000);
 
-    @Option(names = "--output-dir", paramLabel = "DIR", description = "Directory for report.html, the samples and the event log (default: target/soak).")
+    @Option(
+            names = "--output-dir",
+            paramLabel = "DIR",
+            description =
+                    "Directory for report.html, the samples and the event log (default: target/soak).")
     Path output = Path.of("target/soak");
 
-    @Option(names = "--lab", paramLabel = "NAME", description = "Name of the lab, for commands such as 'selvedge doctor --lab NAME' (default: soak).")
+    @Option(
+            names = "--lab",
+            paramLabel = "NAME",
+            description =
+                    "Name of the lab, for commands such as 'selvedge doctor --lab NAME' (default: soak).")
     String name = "soak";
 
     private final ProgressPrinter progress = new ProgressPrinter(System.out);
@@ -59,11 +75,16 @@ public final class SoakCommand implements Callable<Integer> {
         ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
         var session = LabSession.of(name, progress);
         try (var _ = new InterruptGuard()) {
-            var lab = session.up(DemoCommand.example("examples/soak"), (_, _) -> List.of(), START_TIMEOUT);
+            var lab =
+                    session.up(
+                            DemoCommand.example("examples/soak"),
+                            (_, _) -> List.of(),
+                            START_TIMEOUT);
             var diagnostics = new FailureDiagnostics(progress);
             try {
                 if (!lab.awaitHealthy(START_TIMEOUT)) {
-                    throw new LabException("the lab did not become healthy: " + lab.unhealthyNodes());
+                    throw new LabException(
+                            "the lab did not become healthy: " + lab.unhealthyNodes());
                 }
                 var report = run(lab, diagnostics);
                 InterruptGuard.runCleanup(() -> write(report));
@@ -86,21 +107,33 @@ public final class SoakCommand implements Callable<Integer> {
 
     private SoakReport run(Lab lab, FailureDiagnostics diagnostics) throws IOException {
         var log = new SoakLog(output, progress);
-        var nodes = lab.topology().nodes().stream()
-                .map(node -> new SoakModel.Node(node.name(), node.site(), !lab.fabric().member(node.name()).isEdge())).toList();
+        var nodes =
+                lab.topology().nodes().stream()
+                        .map(node ->
+                                new SoakModel.Node(
+                                        node.name(),
+                                        node.site(),
+                                        !lab.fabric().member(node.name()).isEdge()))
+                        .toList();
         var model = new SoakModel(nodes, log::now);
         try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
             var sampler = new SoakSampler(lab, log, prober);
             var timer = Executors.newSingleThreadScheduledExecutor();
-            var diagnosed = new java.util.concurrent.atomic.AtomicInteger();
-            var saved = new java.util.concurrent.atomic.AtomicInteger();
+            var diagnosed = new AtomicInteger();
+            var saved = new AtomicInteger();
             var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
-            var _ = timer.scheduleWithFixedDelay(() -> {
-                int count = log.violations().size();
-                if (diagnosed.getAndSet(count) < count && saved.incrementAndGet() <= MAX_DIAGNOSTICS) {
-                    diagnostics.recordFailure(lab.reload(), count);
-                }
-            }, 1, 1, TimeUnit.SECONDS);
+            var _ =
+                    timer.scheduleWithFixedDelay(
+                            () -> {
+                                int count = log.violations().size();
+                                if (diagnosed.getAndSet(count) < count
+                                        && saved.incrementAndGet() <= MAX_DIAGNOSTICS) {
+                                    diagnostics.recordFailure(lab.reload(), count);
+                                }
+                            },
+                            1,
+                            1,
+                            TimeUnit.SECONDS);
             try {
                 play(lab, new SoakLab(lab, model, prober, log), log);
             } catch (LabException e) {
@@ -113,15 +146,28 @@ public final class SoakCommand implements Callable<Integer> {
             if (!probes.containsKey(SoakProber.Kind.REACHABLE)) {
                 log.violation("no connection was checked");
             }
-            return new SoakReport(seed, log.now(), probes, sampler.clearTextPackets(), log.violations(), log.events(), log.samples());
+            return new SoakReport(
+                    seed,
+                    log.now(),
+                    probes,
+                    sampler.clearTextPackets(),
+                    log.violations(),
+                    log.events(),
+                    log.samples());
         }
     }
 
     private void play(Lab lab, SoakLab soak, SoakLog log) {
         long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
-        progress.print("running %d round%s with seed %d; the events are in %s".formatted(rounds, rounds == 1 ? "" : "s", seed, output.resolve("events.log")));
+        progress.print(
+                "running %d round%s with seed %d; the events are in %s"
+                        .formatted(
+                                rounds,
+                                rounds == 1 ? "" : "s",
+                                seed,
+                                output.resolve("events.log")));
         soak.populate();
-Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
+        Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
         for (int round = 0; round < rounds; round++) {
             if (round > 0 && round >= rounds / 8) {
                 soak.spareTwoNodes();
@@ -137,7 +183,9 @@ Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
                 soak.apply(step.event());
             }
             Await.sleep(Duration.ofMillis(start + SoakSchedule.ROUND_MILLIS - log.now()));
-            progress.print("round %d of %d: %d violations so far".formatted(round + 1, rounds, log.violations().size()));
+            progress.print(
+                    "round %d of %d: %d violations so far"
+                            .formatted(round + 1, rounds, log.violations().size()));
         }
         if (!lab.awaitHealthy(START_TIMEOUT)) {
             log.violation("the nodes did not become healthy at the end: " + lab.unhealthyNodes());

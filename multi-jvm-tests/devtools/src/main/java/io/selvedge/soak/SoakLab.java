@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
 
 /**
  * Applies the events of simulator scenarios to a lab, and records them in the model. Events that
- * only the simulator can inject, such as clock jumps and driver faults, are skipped. Not thread-safe.
+ * only the simulator can inject, such as clock jumps and driver faults, are skipped. Not
+ * thread-safe.
  */
 final class SoakLab {
     private static final int PODS_PER_NODE = 2;
@@ -51,12 +52,24 @@ final class SoakLab {
         this.prober = prober;
         this.log = log;
         this.edges = model.nodes().stream().filter(node -> !node.connector()).toList();
-        this.edgeSites = edges.stream().map(SoakModel.Node::site).distinct().map(lab.topology()::site).toList();
+        this.edgeSites =
+                edges.stream()
+                        .map(SoakModel.Node::site)
+                        .distinct()
+                        .map(lab.topology()::site)
+                        .toList();
     }
 
     /** Returns the cluster IP of each app's Service. */
     static Map<String, String> serviceAddresses(Lab lab) {
-        return SoakModel.APPS.stream().collect(Collectors.toMap(app -> app, app -> Objects.requireNonNull(lab.serviceAddress(100 + SoakModel.APPS.indexOf(app)))));
+        return SoakModel.APPS.stream()
+                .collect(
+                        Collectors.toMap(
+                                app -> app,
+                                app ->
+                                        Objects.requireNonNull(
+                                                lab.serviceAddress(
+                                                        100 + SoakModel.APPS.indexOf(app)))));
     }
 
     /** Creates the initial pods and Services, and a Community of all edges. */
@@ -70,33 +83,45 @@ final class SoakLab {
         }
     }
 
-    /** Stops killing the processes of the authority and the first edge, so that their growth can be measured. */
+    /**
+     * Stops killing the processes of the authority and the first edge, so that their growth can be
+     * measured.
+     */
     void spareTwoNodes() {
         spared.addAll(List.of(model.nodes().getFirst(), edges.getFirst()));
     }
 
     void apply(ScenarioEvent event) {
         switch (event) {
-            case ScenarioEvent.LinkCut(_, var from, var to, _) -> setCut(node(from), node(to), true);
-            case ScenarioEvent.LinkRestored(_, var from, var to, _) -> setCut(node(from), node(to), false);
+            case ScenarioEvent.LinkCut(_, var from, var to, _) ->
+                    setCut(node(from), node(to), true);
+            case ScenarioEvent.LinkRestored(_, var from, var to, _) ->
+                    setCut(node(from), node(to), false);
             case ScenarioEvent.NodeIsolated(_, var node) -> setIsolated(node(node).site(), true);
-            case ScenarioEvent.NodeReconnected(_, var node) -> setIsolated(node(node).site(), false);
+            case ScenarioEvent.NodeReconnected(_, var node) ->
+                    setIsolated(node(node).site(), false);
             case ScenarioEvent.NodeCrashed(_, var node, _, var reboot) -> crash(node(node), reboot);
             case ScenarioEvent.NodeStarted(_, var node) -> start(node(node));
-            case ScenarioEvent.DaemonRestarted(_, var node, var direct) -> killDaemon(node(node), direct);
+            case ScenarioEvent.DaemonRestarted(_, var node, var direct) ->
+                    killDaemon(node(node), direct);
             case ScenarioEvent.ChildSasRekeyed(_, var node, var ike) -> rekey(node(node), ike);
             case ScenarioEvent.NatReset(_, var site) -> resetNat(pick(edgeSites, site));
             case ScenarioEvent.SiteShaped(_, var site, var profile) when site <= edgeSites.size() ->
                     shape(pick(edgeSites, site), profile);
-            case ScenarioEvent.CommunityJoined(_, var community, var node) -> setMember(community % COMMUNITIES, pick(edges, node), true);
-            case ScenarioEvent.CommunityLeft(_, var community, var node) -> setMember(community % COMMUNITIES, pick(edges, node), false);
-            case ScenarioEvent.PolicyApplied(_, var policy, var variant) -> applyPolicy(policy % POLICIES, variant);
+            case ScenarioEvent.CommunityJoined(_, var community, var node) ->
+                    setMember(community % COMMUNITIES, pick(edges, node), true);
+            case ScenarioEvent.CommunityLeft(_, var community, var node) ->
+                    setMember(community % COMMUNITIES, pick(edges, node), false);
+            case ScenarioEvent.PolicyApplied(_, var policy, var variant) ->
+                    applyPolicy(policy % POLICIES, variant);
             case ScenarioEvent.PolicyDeleted(_, var policy) -> deletePolicy(policy % POLICIES);
-            case ScenarioEvent.SandboxStarted(var at, var node, var pod, var address) when at > 0 || !state.pods.contains(pod(node, pod)) ->
+            case ScenarioEvent.SandboxStarted(var at, var node, var pod, var address)
+                    when at > 0 || !state.pods.contains(pod(node, pod)) ->
                     startPod(pod(node, pod), address != ScenarioEvent.AddressChoice.SAME);
             case ScenarioEvent.PodDeleted(_, var node, var pod) -> deletePod(pod(node, pod));
             case ScenarioEvent.PodStarted(_, var node, var pod) -> setBackend(pod(node, pod), true);
-            case ScenarioEvent.PodStopped(_, var node, var pod) -> setBackend(pod(node, pod), false);
+            case ScenarioEvent.PodStopped(_, var node, var pod) ->
+                    setBackend(pod(node, pod), false);
             default -> {}
         }
     }
@@ -149,7 +174,10 @@ final class SoakLab {
         }
     }
 
-    /** Kills a node agent, or its whole host. The lab cannot reboot a connector, which therefore keeps its kernel state. */
+    /**
+     * Kills a node agent, or its whole host. The lab cannot reboot a connector, which therefore
+     * keeps its kernel state.
+     */
     private void crash(SoakModel.Node node, boolean host) {
         if (spared.contains(node) || state.stopped.contains(node)) {
             return;
@@ -178,7 +206,10 @@ final class SoakLab {
             lab.faultInjector().powerOn(node.name(), false);
             podsOf(node).forEach(this::probe);
         } else {
-            Await.require(Duration.ofSeconds(10), node.name() + " did not exit", () -> lab.process(node.name()).pid().isEmpty());
+            Await.require(
+                    Duration.ofSeconds(10),
+                    node.name() + " did not exit",
+                    () -> lab.process(node.name()).pid().isEmpty());
             lab.process(node.name()).start();
         }
         model.update(_ -> state.stopped.remove(node));
@@ -190,18 +221,24 @@ final class SoakLab {
             return;
         }
         var daemon = last ? daemons.getLast() : daemons.getFirst();
-        daemon.findIn(lab.netns(node.name()).pids().stream().map(ProcessStats::of).toList()).forEach(process -> {
-            log.event("IKE daemon killed", node.name() + " " + daemon.name());
-            model.update(_ -> state.stopped.add(node));
-            ProcessHandle.of(process.id()).ifPresent(ProcessHandle::destroyForcibly);
-            model.update(_ -> state.stopped.remove(node));
-        });
+        daemon.findIn(lab.netns(node.name()).pids().stream().map(ProcessStats::of).toList())
+                .forEach(process -> {
+                    log.event("IKE daemon killed", node.name() + " " + daemon.name());
+                    model.update(_ -> state.stopped.add(node));
+                    ProcessHandle.of(process.id()).ifPresent(ProcessHandle::destroyForcibly);
+                    model.update(_ -> state.stopped.remove(node));
+                });
     }
 
     private void rekey(SoakModel.Node node, boolean ike) {
-        int started = IkeDaemonClient.of(lab, node.name()).stream().mapToInt(daemon -> daemon.rekey(ike)).sum();
+        int started =
+                IkeDaemonClient.of(lab, node.name()).stream()
+                        .mapToInt(daemon -> daemon.rekey(ike))
+                        .sum();
         if (started > 0) {
-            log.event(ike ? "All IKE SAs of a node rekeyed" : "All CHILD_SAs of a node rekeyed", "%s (%d)".formatted(node.name(), started));
+            log.event(
+                    ike ? "All IKE SAs of a node rekeyed" : "All CHILD_SAs of a node rekeyed",
+                    "%s (%d)".formatted(node.name(), started));
         }
     }
 
@@ -209,29 +246,59 @@ final class SoakLab {
         if (state.communities.getOrDefault(community, Set.of()).contains(edge) == member) {
             return;
         }
-        model.update(_ -> setContains(state.communities.computeIfAbsent(community, _ -> new HashSet<>()), edge, member));
-        var members = state.communities.getOrDefault(community, Set.of()).stream().map(node -> "beijing." + node.name()).sorted().toList();
+        model.update(_ ->
+                setContains(
+                        state.communities.computeIfAbsent(community, _ -> new HashSet<>()),
+                        edge,
+                        member));
+        var members =
+                state.communities.getOrDefault(community, Set.of()).stream()
+                        .map(node -> "beijing." + node.name())
+                        .sorted()
+                        .toList();
         log.event("Community changed", community + " " + members);
-        write("community-" + community, members.isEmpty() ? "" : """
-                apiVersion: fabedge.io/v1alpha1
-                kind: Community
-                metadata: { name: community-%d }
-                spec: { members: %s }
-                """.formatted(community, members));
+        write(
+                "community-" + community,
+                members.isEmpty()
+                        ? ""
+                        : """
+                        apiVersion: fabedge.io/v1alpha1
+                        kind: Community
+                        metadata: { name: community-%d }
+                        spec: { members: %s }
+                        """
+                                .formatted(community, members));
     }
 
     private void applyPolicy(int number, int variant) {
         var random = new SplittableRandom(variant);
-        var policy = new SoakModel.Policy(pick(SoakModel.APPS, random.nextInt()), random.nextBoolean(), SoakModel.APPS.stream().filter(_ -> random.nextBoolean()).toList());
+        var policy =
+                new SoakModel.Policy(
+                        pick(SoakModel.APPS, random.nextInt()),
+                        random.nextBoolean(),
+                        SoakModel.APPS.stream().filter(_ -> random.nextBoolean()).toList());
         log.event("Policy applied", number + " " + policy);
         model.update(_ -> state.policies.put(number, policy));
-        var rules = policy.peers().stream().map(app -> "{ %s: [{ podSelector: { matchLabels: { app: %s } } }] }".formatted(policy.egress() ? "to" : "from", app)).toList();
-        write("policy-" + number, """
+        var rules =
+                policy.peers().stream()
+                        .map(app ->
+                                "{ %s: [{ podSelector: { matchLabels: { app: %s } } }] }"
+                                        .formatted(policy.egress() ? "to" : "from", app))
+                        .toList();
+        write(
+                "policy-" + number,
+                """
                 apiVersion: networking.k8s.io/v1
                 kind: NetworkPolicy
                 metadata: { name: policy-%d, namespace: default }
                 spec: { podSelector: { matchLabels: { app: %s } }, policyTypes: [%s], %s: %s }
-                """.formatted(number, policy.app(), policy.egress() ? "Egress" : "Ingress", policy.egress() ? "egress" : "ingress", rules));
+                """
+                        .formatted(
+                                number,
+                                policy.app(),
+                                policy.egress() ? "Egress" : "Ingress",
+                                policy.egress() ? "egress" : "ingress",
+                                rules));
     }
 
     private void deletePolicy(int number) {
@@ -250,9 +317,21 @@ final class SoakLab {
         if (state.pods.contains(pod)) {
             prober.remove(pod);
             model.update(_ -> state.pods.remove(pod));
-            lab = lab.faultInjector().restart(pod.name(), null, newAddress).podEditor().label(pod.name(), labels);
+            lab =
+                    lab.faultInjector()
+                            .restart(pod.name(), null, newAddress)
+                            .podEditor()
+                            .label(pod.name(), labels);
         } else {
-            lab = lab.podEditor().add(new LabTopology.Pod(pod.name(), pod.node().name(), "default", labels, List.of()));
+            lab =
+                    lab.podEditor()
+                            .add(
+                                    new LabTopology.Pod(
+                                            pod.name(),
+                                            pod.node().name(),
+                                            "default",
+                                            labels,
+                                            List.of()));
         }
         log.event("Pod started", pod.name() + " " + probe(pod));
         model.update(_ -> state.pods.add(pod));
@@ -287,22 +366,41 @@ final class SoakLab {
     }
 
     private void writeService(String app) {
-        var backends = model.backends(app).stream().sorted(Comparator.comparing(SoakModel.Pod::name)).toList();
-        log.event("Service changed", app + " " + backends.stream().map(SoakModel.Pod::name).toList());
-        var endpoints = backends.stream().map(pod -> "{ addresses: ['%s'], nodeName: %s, targetRef: { kind: Pod, name: %s } }".formatted(addresses.get(pod), pod.node().name(), pod.name())).toList();
-        write("service-" + app, backends.isEmpty() ? "" : """
-                apiVersion: v1
-                kind: Service
-                metadata: { name: %1$s, namespace: default }
-                spec: { clusterIP: %2$s, ports: [{ port: %3$d, protocol: UDP }] }
-                ---
-                apiVersion: discovery.k8s.io/v1
-                kind: EndpointSlice
-                metadata: { name: %1$s-1, namespace: default, labels: { kubernetes.io/service-name: %1$s } }
-                addressType: IPv4
-                ports: [{ name: '', port: %3$d, protocol: UDP }]
-                endpoints: %4$s
-                """.formatted(app, serviceAddresses(lab).get(app), SoakProber.PORT, endpoints));
+        var backends =
+                model.backends(app).stream()
+                        .sorted(Comparator.comparing(SoakModel.Pod::name))
+                        .toList();
+        log.event(
+                "Service changed", app + " " + backends.stream().map(SoakModel.Pod::name).toList());
+        var endpoints =
+                backends.stream()
+                        .map(pod ->
+                                "{ addresses: ['%s'], nodeName: %s, targetRef: { kind: Pod, name: %s } }"
+                                        .formatted(
+                                                addresses.get(pod), pod.node().name(), pod.name()))
+                        .toList();
+        write(
+                "service-" + app,
+                backends.isEmpty()
+                        ? ""
+                        : """
+                        apiVersion: v1
+                        kind: Service
+                        metadata: { name: %1$s, namespace: default }
+                        spec: { clusterIP: %2$s, ports: [{ port: %3$d, protocol: UDP }] }
+                        ---
+                        apiVersion: discovery.k8s.io/v1
+                        kind: EndpointSlice
+                        metadata: { name: %1$s-1, namespace: default, labels: { kubernetes.io/service-name: %1$s } }
+                        addressType: IPv4
+                        ports: [{ name: '', port: %3$d, protocol: UDP }]
+                        endpoints: %4$s
+                        """
+                                .formatted(
+                                        app,
+                                        serviceAddresses(lab).get(app),
+                                        SoakProber.PORT,
+                                        endpoints));
     }
 
     /** Replaces a manifest file, or deletes it if the text is empty. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
+import java.nio.file.StandardOpenOption;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +41,8 @@ final class SoakLog {
         this.directory = directory;
         this.progress = progress;
         Files.writeString(directory.resolve("events.log"), "");
-        Files.writeString(directory.resolve("samples.tsv"), "seconds\tmetric\tseries\tprocess\tvalue\n");
+        Files.writeString(
+                directory.resolve("samples.tsv"), "seconds\tmetric\tseries\tprocess\tvalue\n");
     }
 
     /** Returns the milliseconds since the start of the soak. */
@@ -68,7 +70,16 @@ final class SoakLog {
 
     synchronized void add(Sample sample) {
         samples.add(sample);
-        append("samples.tsv", String.format(Locale.ROOT, "%d\t%s\t%s\t%d\t%.2f\n", sample.at() / 1_000, sample.metric(), sample.series(), sample.process(), sample.value()));
+        append(
+                "samples.tsv",
+                String.format(
+                        Locale.ROOT,
+                        "%d\t%s\t%s\t%d\t%.2f\n",
+                        sample.at() / 1_000,
+                        sample.metric(),
+                        sample.series(),
+                        sample.process(),
+                        sample.value()));
     }
 
     synchronized List<Sample> samples() {
@@ -86,7 +97,8 @@ final class SoakLog {
 
     private void append(String file, String line) {
         try {
-            Files.writeString(directory.resolve(file), line, java.nio.file.StandardOpenOption.APPEND);
+            Files.writeString(
+                    directory.resolve(file), line, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
-
 /** The quantities that a soak measures. The report has one plot for each. */
 enum SoakMetric {
     AVAILABILITY("Probes answered (%)"),

@@ -35,7 +35,9 @@ final class SoakModel {
 
     record Pod(String name, Node node, String app) {}
 
-    /** A NetworkPolicy that isolates an app in one direction, except from the apps in {@code peers}. */
+    /**
+     * A NetworkPolicy that isolates an app in one direction, except from the apps in {@code peers}.
+     */
     record Policy(String app, boolean egress, List<String> peers) {}
 
     /** The mutable state of the lab. Change it only in {@link #update}. */
@@ -51,7 +53,15 @@ final class SoakModel {
 
     /** The kinds of fact for which the model tracks how long they have been true. */
     private enum Kind {
-        LINKED, CONNECTED, SEPARATED, ALLOWED, INGRESS_DENIED, EGRESS_DENIED, RUNNING, SERVICE, BACKENDS
+        LINKED,
+        CONNECTED,
+        SEPARATED,
+        ALLOWED,
+        INGRESS_DENIED,
+        EGRESS_DENIED,
+        RUNNING,
+        SERVICE,
+        BACKENDS
     }
 
     private record Fact(Kind kind, Object from, Object to) {
@@ -98,8 +108,12 @@ final class SoakModel {
                 if (hasLink(a, b)) {
                     facts.add(new Fact(Kind.LINKED, a, b));
                 }
-                boolean connected = a.equals(b) || a.connector() || b.connector()
-                        || state.communities.values().stream().anyMatch(members -> members.containsAll(List.of(a, b)));
+                boolean connected =
+                        a.equals(b)
+                                || a.connector()
+                                || b.connector()
+                                || state.communities.values().stream()
+                                        .anyMatch(members -> members.containsAll(List.of(a, b)));
                 facts.add(new Fact(connected ? Kind.CONNECTED : Kind.SEPARATED, a, b));
             }
         }
@@ -127,22 +141,32 @@ final class SoakModel {
         if (state.stopped.contains(a) || state.stopped.contains(b)) {
             return false;
         }
-        boolean isolated = state.isolatedSites.contains(a.site()) || state.isolatedSites.contains(b.site());
-        return a.equals(b) || (!state.cuts.contains(Set.of(a, b)) && (a.site().equals(b.site()) || !isolated));
+        boolean isolated =
+                state.isolatedSites.contains(a.site()) || state.isolatedSites.contains(b.site());
+        return a.equals(b)
+                || (!state.cuts.contains(Set.of(a, b)) && (a.site().equals(b.site()) || !isolated));
     }
 
     private boolean denies(String app, boolean egress, String peer) {
-        var selecting = state.policies.values().stream()
-                .filter(policy -> policy.app().equals(app) && policy.egress() == egress).toList();
-        return !selecting.isEmpty() && selecting.stream().noneMatch(policy -> policy.peers().contains(peer));
+        var selecting =
+                state.policies.values().stream()
+                        .filter(policy -> policy.app().equals(app) && policy.egress() == egress)
+                        .toList();
+        return !selecting.isEmpty()
+                && selecting.stream().noneMatch(policy -> policy.peers().contains(peer));
     }
 
     /** Returns the backends of an app's Service. The Service exists only while it has backends. */
     synchronized Set<Pod> backends(String app) {
-        return state.backends.stream().filter(pod -> pod.app().equals(app)).collect(Collectors.toSet());
+        return state.backends.stream()
+                .filter(pod -> pod.app().equals(app))
+                .collect(Collectors.toSet());
     }
 
-    /** Returns whether the current Communities and policies allow a connection, whatever the faults are. */
+    /**
+     * Returns whether the current Communities and policies allow a connection, whatever the faults
+     * are.
+     */
     synchronized boolean allows(Pod client, Pod server) {
         return trueSince.containsKey(new Fact(Kind.CONNECTED, client.node(), server.node()))
                 && trueSince.containsKey(new Fact(Kind.ALLOWED, client.app(), server.app()));
@@ -153,8 +177,10 @@ final class SoakModel {
         long synced = Math.min(syncedUntil(client.node()), syncedUntil(server.node()));
         return !client.equals(server)
                 && (since(new Fact(Kind.SEPARATED, client.node(), server.node())) <= synced
-                        || since(new Fact(Kind.INGRESS_DENIED, client.app(), server.app())) <= synced
-                        || since(new Fact(Kind.EGRESS_DENIED, client.app(), server.app())) <= synced);
+                        || since(new Fact(Kind.INGRESS_DENIED, client.app(), server.app()))
+                                <= synced
+                        || since(new Fact(Kind.EGRESS_DENIED, client.app(), server.app()))
+                                <= synced);
     }
 
     /**
@@ -165,8 +191,13 @@ final class SoakModel {
         var a = client.node();
         var b = server.node();
         long connected = since(new Fact(Kind.CONNECTED, a, b));
-        long changed = Stream.of(new Fact(Kind.ALLOWED, client.app(), server.app()), new Fact(Kind.RUNNING, client), new Fact(Kind.RUNNING, server))
-                .mapToLong(this::since).reduce(connected, Math::max);
+        long changed =
+                Stream.of(
+                                new Fact(Kind.ALLOWED, client.app(), server.app()),
+                                new Fact(Kind.RUNNING, client),
+                                new Fact(Kind.RUNNING, server))
+                        .mapToLong(this::since)
+                        .reduce(connected, Math::max);
         if (changed > Math.min(syncedUntil(a), syncedUntil(b))) {
             return false;
         }
@@ -174,8 +205,12 @@ final class SoakModel {
             return hasStableLink(a, b);
         }
         return (a.site().equals(b.site()) && hasStableLink(a, b))
-                || nodes.stream().anyMatch(relay -> relay.connector() && connected <= syncedUntil(relay)
-                        && hasStableLink(a, relay) && hasStableLink(b, relay));
+                || nodes.stream()
+                        .anyMatch(relay ->
+                                relay.connector()
+                                        && connected <= syncedUntil(relay)
+                                        && hasStableLink(a, relay)
+                                        && hasStableLink(b, relay));
     }
 
     /** Returns whether a pod must reach an app's Service, whichever backend its node selects. */
@@ -183,14 +218,24 @@ final class SoakModel {
         var backends = backends(app);
         return since(new Fact(Kind.BACKENDS, backends)) <= syncedUntil(client.node())
                 && backends.stream().anyMatch(server -> mustConnect(client, server))
-                && backends.stream().allMatch(server -> mustConnect(client, server)
-                        || since(new Fact(Kind.SEPARATED, client.node(), server.node())) <= syncedUntil(client.node()));
+                && backends.stream()
+                        .allMatch(server ->
+                                mustConnect(client, server)
+                                        || since(
+                                                        new Fact(
+                                                                Kind.SEPARATED,
+                                                                client.node(),
+                                                                server.node()))
+                                                <= syncedUntil(client.node()));
     }
 
     /** Returns whether the node of a pod must resolve the name of an app's Service. */
     synchronized boolean mustResolve(Pod client, String app) {
         return hasStableLink(client.node(), client.node())
-                && Math.max(since(new Fact(Kind.SERVICE, app)), since(new Fact(Kind.RUNNING, client))) <= syncedUntil(client.node());
+                && Math.max(
+                                since(new Fact(Kind.SERVICE, app)),
+                                since(new Fact(Kind.RUNNING, client)))
+                        <= syncedUntil(client.node());
     }
 
     private boolean hasStableLink(Node a, Node b) {
@@ -200,7 +245,9 @@ final class SoakModel {
     /** Returns the time up to which a node must know all changes. */
     private long syncedUntil(Node node) {
         long time = clock.getAsLong() - SYNC_MILLIS;
-        return since(new Fact(Kind.LINKED, node, nodes.getFirst())) <= time ? time : syncedUntil.getOrDefault(node, Long.MIN_VALUE);
+        return since(new Fact(Kind.LINKED, node, nodes.getFirst())) <= time
+                ? time
+                : syncedUntil.getOrDefault(node, Long.MIN_VALUE);
     }
 
     private long since(Fact fact) {

@@ -32,14 +32,20 @@ final class SoakProber implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 2_000;
     private static final long TIMEOUT_MILLIS = 6_000;
 
-    /** The time after which a pod changes its source port, so that both old and new flows are tested. */
+    /**
+     * The time after which a pod changes its source port, so that both old and new flows are
+     * tested.
+     */
     private static final long FLOW_MILLIS = 12_000;
 
     private static final InetSocketAddress DNS = new InetSocketAddress("169.254.25.10", 53);
 
     /** The kinds of probe that are counted. A probe can be of several kinds. */
     enum Kind {
-        /** The configuration allows the connection between two pods, which may be cut off or stopped. */
+        /**
+         * The configuration allows the connection between two pods, which may be cut off or
+         * stopped.
+         */
         ALLOWED,
         /** The connection between two pods must work. */
         REACHABLE,
@@ -66,7 +72,10 @@ final class SoakProber implements AutoCloseable {
         final Netns netns;
         final InetSocketAddress address;
 
-        /** The server socket, followed by at most two client sockets, of which the last one is current. */
+        /**
+         * The server socket, followed by at most two client sockets, of which the last one is
+         * current.
+         */
         final List<DatagramChannel> channels = new ArrayList<>();
 
         long nextProbe;
@@ -90,7 +99,8 @@ final class SoakProber implements AutoCloseable {
     private short nextId;
 
     /** Starts the probing thread. The map contains the cluster IP of each app's Service. */
-    SoakProber(SoakModel model, SoakLog log, Map<String, String> serviceAddresses) throws IOException {
+    SoakProber(SoakModel model, SoakLog log, Map<String, String> serviceAddresses)
+            throws IOException {
         this.model = model;
         this.log = log;
         this.serviceAddresses = serviceAddresses;
@@ -100,7 +110,8 @@ final class SoakProber implements AutoCloseable {
     synchronized void add(SoakModel.Pod pod, Netns netns, String address) {
         var sockets = new Sockets(pod, netns, address);
         open(sockets, PORT);
-        sockets.nextProbe = log.now() + Math.floorMod(pod.name().hashCode() * 761L, INTERVAL_MILLIS);
+        sockets.nextProbe =
+                log.now() + Math.floorMod(pod.name().hashCode() * 761L, INTERVAL_MILLIS);
         pods.put(pod, sockets);
     }
 
@@ -121,11 +132,15 @@ final class SoakProber implements AutoCloseable {
     }
 
     private void open(Sockets sockets, int port) {
-        sockets.channels.add(sockets.netns.inside(() -> {
-            var channel = DatagramChannel.open(StandardProtocolFamily.INET).bind(new InetSocketAddress(port));
-            channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, sockets);
-            return channel;
-        }));
+        sockets.channels.add(
+                sockets.netns.inside(() -> {
+                    var channel =
+                            DatagramChannel.open(StandardProtocolFamily.INET)
+                                    .bind(new InetSocketAddress(port));
+                    channel.configureBlocking(false)
+                            .register(selector, SelectionKey.OP_READ, sockets);
+                    return channel;
+                }));
     }
 
     private void run() {
@@ -133,10 +148,14 @@ final class SoakProber implements AutoCloseable {
             while (true) {
                 selector.select(100);
                 synchronized (this) {
-                    selector.selectedKeys().stream().filter(SelectionKey::isValid).forEach(this::receive);
+                    selector.selectedKeys().stream()
+                            .filter(SelectionKey::isValid)
+                            .forEach(this::receive);
                     selector.selectedKeys().clear();
                     expire();
-                    pods.values().stream().filter(sockets -> sockets.nextProbe <= log.now()).forEach(this::probeFrom);
+                    pods.values().stream()
+                            .filter(sockets -> sockets.nextProbe <= log.now())
+                            .forEach(this::probeFrom);
                 }
             }
         } catch (IOException | RuntimeException e) {
@@ -159,15 +178,26 @@ final class SoakProber implements AutoCloseable {
         var name = client.name().getBytes(StandardCharsets.US_ASCII);
         for (var server : pods.values()) {
             if (!server.pod.equals(client)) {
-                var kinds = new ArrayList<Kind>(kindIf(model.allows(client, server.pod), Kind.ALLOWED));
+                var kinds =
+                        new ArrayList<Kind>(kindIf(model.allows(client, server.pod), Kind.ALLOWED));
                 kinds.addAll(kindIf(model.mustConnect(client, server.pod), Kind.REACHABLE));
                 kinds.addAll(kindIf(model.mustDrop(client, server.pod), Kind.DENIED));
                 send(sockets, server.pod.name(), server.address, name, kinds);
             }
         }
         serviceAddresses.forEach((app, address) -> {
-            send(sockets, "the Service " + app, new InetSocketAddress(address, PORT), name, kindIf(model.mustReachService(client, app), Kind.SERVICE));
-            send(sockets, "the DNS name " + app, DNS, dnsQuery(app), kindIf(model.mustResolve(client, app), Kind.DNS));
+            send(
+                    sockets,
+                    "the Service " + app,
+                    new InetSocketAddress(address, PORT),
+                    name,
+                    kindIf(model.mustReachService(client, app), Kind.SERVICE));
+            send(
+                    sockets,
+                    "the DNS name " + app,
+                    DNS,
+                    dnsQuery(app),
+                    kindIf(model.mustResolve(client, app), Kind.DNS));
         });
     }
 
@@ -177,21 +207,33 @@ final class SoakProber implements AutoCloseable {
 
     /** Returns a query for the A record of a Service, without the ID (RFC 1035, section 4.1). */
     private static byte[] dnsQuery(String app) {
-        return ("\1\0\0\1\0\0\0\0\0\0" + (char) app.length() + app + "\7default\3svc\7cluster\5local\0\0\1\0\1").getBytes(StandardCharsets.US_ASCII);
+        return ("\1\0\0\1\0\0\0\0\0\0"
+                        + (char) app.length()
+                        + app
+                        + "\7default\3svc\7cluster\5local\0\0\1\0\1")
+                .getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Sends a probe. Like a DNS message, it starts with a 16-bit ID that the reply repeats. */
-    private void send(Sockets from, String name, InetSocketAddress to, byte[] body, List<Kind> kinds) {
+    private void send(
+            Sockets from, String name, InetSocketAddress to, byte[] body, List<Kind> kinds) {
         var target = new Target(from.pod, name);
         if (kinds.stream().allMatch(kind -> kind == Kind.ALLOWED || kind == Kind.DENIED)) {
             failingSince.remove(target);
-        } else if (log.now() - failingSince.computeIfAbsent(target, _ -> log.now()) > MAX_OUTAGE_MILLIS) {
+        } else if (log.now() - failingSince.computeIfAbsent(target, _ -> log.now())
+                > MAX_OUTAGE_MILLIS) {
             failingSince.remove(target);
-            log.violation("%s did not reach %s for %d s".formatted(from.pod.name(), name, MAX_OUTAGE_MILLIS / 1_000));
+            log.violation(
+                    "%s did not reach %s for %d s"
+                            .formatted(from.pod.name(), name, MAX_OUTAGE_MILLIS / 1_000));
         }
         pending.put(++nextId, new Probe(target, log.now(), kinds));
         try {
-            from.channels.getLast().send(ByteBuffer.allocate(2 + body.length).putShort(nextId).put(body).flip(), to);
+            from.channels
+                    .getLast()
+                    .send(
+                            ByteBuffer.allocate(2 + body.length).putShort(nextId).put(body).flip(),
+                            to);
         } catch (IOException rejected) {
             // The probe expires like a lost packet.
         }
@@ -202,7 +244,9 @@ final class SoakProber implements AutoCloseable {
         var channel = (DatagramChannel) key.channel();
         var packet = ByteBuffer.allocate(512);
         try {
-            for (var from = channel.receive(packet); from != null; from = channel.receive(packet.clear())) {
+            for (var from = channel.receive(packet);
+                    from != null;
+                    from = channel.receive(packet.clear())) {
                 short id = packet.flip().getShort(0);
                 var probe = pending.get(id);
                 if (probe == null) {
@@ -211,7 +255,9 @@ final class SoakProber implements AutoCloseable {
                 var client = probe.target().client();
                 if (channel.equals(sockets.channels.getFirst())) {
                     if (model.mustDrop(client, sockets.pod)) {
-                        log.violation("%s reached %s against a policy or a Community".formatted(client.name(), sockets.pod.name()));
+                        log.violation(
+                                "%s reached %s against a policy or a Community"
+                                        .formatted(client.name(), sockets.pod.name()));
                     }
                     channel.send(packet, from);
                 } else if (!from.equals(DNS) || packet.getShort(6) > 0) { // ANCOUNT
@@ -226,16 +272,21 @@ final class SoakProber implements AutoCloseable {
     }
 
     private void expire() {
-        pending.values().removeIf(probe -> {
-            boolean expired = log.now() - probe.sentAt() > TIMEOUT_MILLIS;
-            if (expired) {
-                count(probe, 0);
-                if (probe.kinds().contains(Kind.DNS)) {
-                    log.detail("%s got no answer for %s".formatted(probe.target().client().name(), probe.target().name()));
-                }
-            }
-            return expired;
-        });
+        pending.values()
+                .removeIf(probe -> {
+                    boolean expired = log.now() - probe.sentAt() > TIMEOUT_MILLIS;
+                    if (expired) {
+                        count(probe, 0);
+                        if (probe.kinds().contains(Kind.DNS)) {
+                            log.detail(
+                                    "%s got no answer for %s"
+                                            .formatted(
+                                                    probe.target().client().name(),
+                                                    probe.target().name()));
+                        }
+                    }
+                    return expired;
+                });
     }
 
     private void count(Probe probe, int answered) {

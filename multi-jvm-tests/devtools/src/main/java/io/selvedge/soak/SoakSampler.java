@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
+import java.lang.management.ManagementFactory;
 import io.selvedge.bench.ProcessStats;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Lab;
@@ -43,11 +44,21 @@ final class SoakSampler {
     synchronized void sample() {
         at = log.now();
         try {
-            prober.takeCounts().forEach((kind, count) -> {
-                totals.merge(kind, count, SoakProber.Count::plus);
-                add(SoakMetric.AVAILABILITY, kind.name().toLowerCase(Locale.ROOT), 0, 100.0 * count.answered() / count.sent());
-            });
-            add(SoakMetric.LOAD, "host", 0, java.lang.management.ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+            prober.takeCounts()
+                    .forEach((kind, count) -> {
+                        totals.merge(kind, count, SoakProber.Count::plus);
+                        add(
+                                SoakMetric.AVAILABILITY,
+                                kind.name().toLowerCase(Locale.ROOT),
+                                0,
+                                100.0 * count.answered() / count.sent());
+                    });
+            add(
+                    SoakMetric.LOAD,
+                    "host",
+                    0,
+                    ManagementFactory.getOperatingSystemMXBean()
+                            .getSystemLoadAverage());
             var counters = lab.counters().read();
             if (ClearTextCounters.total(counters) > clearTextPackets) {
                 clearTextPackets = ClearTextCounters.total(counters);
@@ -66,22 +77,45 @@ final class SoakSampler {
         if (processes.isEmpty()) {
             return; // The host is powered off.
         }
-        processes.stream().filter(process -> process.name().equals("java"))
-                .forEach(agent -> sample(node, agent, SoakMetric.AGENT_MEMORY, SoakMetric.AGENT_THREADS, SoakMetric.AGENT_FILES));
+        processes.stream()
+                .filter(process -> process.name().equals("java"))
+                .forEach(agent ->
+                        sample(
+                                node,
+                                agent,
+                                SoakMetric.AGENT_MEMORY,
+                                SoakMetric.AGENT_THREADS,
+                                SoakMetric.AGENT_FILES));
         int sas = 0;
         for (var daemon : IkeDaemonClient.of(lab, node)) {
-            daemon.findIn(processes).forEach(process -> sample(node + " " + daemon.name(), process, SoakMetric.DAEMON_MEMORY, SoakMetric.DAEMON_THREADS, SoakMetric.DAEMON_FILES));
+            daemon.findIn(processes)
+                    .forEach(process ->
+                            sample(
+                                    node + " " + daemon.name(),
+                                    process,
+                                    SoakMetric.DAEMON_MEMORY,
+                                    SoakMetric.DAEMON_THREADS,
+                                    SoakMetric.DAEMON_FILES));
             sas += daemon.countSas();
         }
         add(SoakMetric.SAS, node, 0, sas);
         countLines(SoakMetric.NFTABLES, node, "nft list ruleset");
-        countLines(SoakMetric.ROUTES, node, "ip -o link && ip -o route show table all && ip -o rule");
+        countLines(
+                SoakMetric.ROUTES, node, "ip -o link && ip -o route show table all && ip -o rule");
         var files = lab.files().resolve("nodes/" + node).toString();
-        var kibibytes = ProcessRunner.run(List.of("du", "-sk", "--exclude=node.log", files), "").out().replaceFirst("(?s)\\s.*", "");
+        var kibibytes =
+                ProcessRunner.run(List.of("du", "-sk", "--exclude=node.log", files), "")
+                        .out()
+                        .replaceFirst("(?s)\\s.*", "");
         add(SoakMetric.DISK, node, 0, Long.parseLong(kibibytes) / 1024.0);
     }
 
-    private void sample(String series, ProcessStats process, SoakMetric memory, SoakMetric threads, SoakMetric files) {
+    private void sample(
+            String series,
+            ProcessStats process,
+            SoakMetric memory,
+            SoakMetric threads,
+            SoakMetric files) {
         try (var descriptors = Files.list(process.directory().resolve("fd"))) {
             add(memory, series, process.id(), process.number("VmRSS") / 1024.0);
             add(threads, series, process.id(), (double) process.number("Threads"));

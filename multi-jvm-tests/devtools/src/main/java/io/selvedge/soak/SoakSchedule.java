@@ -43,7 +43,11 @@ final class SoakSchedule {
         }
         for (long at = 0; at < ROUND_MILLIS; at += CHANGE_INTERVAL_MILLIS) {
             steps.add(new Step(at, change(at, random)));
-            steps.add(new Step(at, new ScenarioEvent.ChildSasRekeyed(at, random.nextInt(BOUND), random.nextBoolean())));
+            steps.add(
+                    new Step(
+                            at,
+                            new ScenarioEvent.ChildSasRekeyed(
+                                    at, random.nextInt(BOUND), random.nextBoolean())));
         }
         steps.sort(Comparator.comparingLong(Step::at));
         return steps;
@@ -60,7 +64,9 @@ final class SoakSchedule {
             case 4, 5 -> new ScenarioEvent.PodStarted(at, node, number);
             case 6 -> new ScenarioEvent.PodStopped(at, node, number);
             case 7 -> new ScenarioEvent.PodDeleted(at, node, number);
-            default -> new ScenarioEvent.SandboxStarted(at, node, number, ScenarioEvent.AddressChoice.NEW);
+            default ->
+                    new ScenarioEvent.SandboxStarted(
+                            at, node, number, ScenarioEvent.AddressChoice.NEW);
         };
     }
 }

@@ -23,7 +23,8 @@ class SoakModelTest {
     private static final Pod DB = new Pod("edge3-db", EDGE3, "db");
 
     private long now;
-    private final SoakModel model = new SoakModel(List.of(CLOUD1, CLOUD2, EDGE1, EDGE2, EDGE3), () -> now);
+    private final SoakModel model =
+            new SoakModel(List.of(CLOUD1, CLOUD2, EDGE1, EDGE2, EDGE3), () -> now);
 
     @BeforeEach
     void connectAllPods() {

@@ -21,9 +21,10 @@ class SoakReportTest {
 
         var report = new SoakReport(1, 80, Map.of(), 0, List.of(), Map.of(), samples);
 
-        assertThat(report.growth()).containsExactly(
-                new SoakReport.Growth("leaking", SoakMetric.AGENT_THREADS, 100, 130),
-                new SoakReport.Growth("steady", SoakMetric.AGENT_THREADS, 40, 40));
+        assertThat(report.growth())
+                .containsExactly(
+                        new SoakReport.Growth("leaking", SoakMetric.AGENT_THREADS, 100, 130),
+                        new SoakReport.Growth("steady", SoakMetric.AGENT_THREADS, 40, 40));
         assertThat(report.summary()).last().asString().contains("+30.0% on leaking");
     }
 

@@ -152,7 +152,7 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /** Returns a directory of the source checkout, such as {@code examples/demo}. */
- public static Path example(String path) {
+    public static Path example(String path) {
         var dist = System.getProperty("selvedge.dist");
         var from = dist == null ? Path.of("").toAbsolutePath() : Path.of(dist).toAbsolutePath();
         for (@Nullable Path at = from; at != null; at = at.getParent()) {

@@ -13,9 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves diagnostics for failed steps of a demo or a soak in a directory that outlives the lab. It saves the node
- * statuses, nftables rules and routes at the time of each failure, and the complete logs at the
- * end.
+ * Saves diagnostics for failed steps of a demo or a soak in a directory that outlives the lab. It
+ * saves the node statuses, nftables rules and routes at the time of each failure, and the complete
+ * logs at the end.
  */
 public final class FailureDiagnostics {
     private static final int MAX_LOG_LINES = 4;
