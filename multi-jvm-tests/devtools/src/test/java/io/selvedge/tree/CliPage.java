@@ -140,6 +140,9 @@ final class CliPage {
     private String section(CommandSpec command) {
         var name = command.qualifiedName().replaceFirst("selvedge ", "");
         var synopsis = new StringBuilder(command.qualifiedName());
+        if (arguments(command).stream().anyMatch(each -> each.isOption() && !each.required())) {
+            synopsis.append(" [OPTIONS]");
+        }
         var items = new StringBuilder();
         var shared = new LinkedHashMap<String, List<String>>();
         for (var argument : arguments(command)) {
@@ -156,9 +159,6 @@ final class CliPage {
             } else {
                 items.append(item(argument));
             }
-        }
-        if (arguments(command).stream().anyMatch(each -> each.isOption() && !each.required())) {
-            synopsis.append(" [OPTIONS]");
         }
         shared.forEach((earlier, options) ->
                 items.append(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.tree;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -111,6 +112,19 @@ class DocumentationRulesTest {
         }
 
         assertThat(omitted).as("pages that docs/index.md does not list").isEmpty();
+    }
+
+    /** The site's build checks links, but not the paths in messages and comments. */
+    @Test
+    void citedPagesExist() throws IOException {
+        var missing = new ArrayList<String>();
+        for (var file : SourceTree.files()) {
+            find("(?<![\\w/])docs/[-a-z0-9/]+\\.md", Files.readString(file, ISO_8859_1)).stream()
+                    .filter(path -> !PAGES.containsKey(path))
+                    .forEach(path -> missing.add(SourceTree.ROOT.relativize(file) + ": " + path));
+        }
+
+        assertThat(missing).isEmpty();
     }
 
     private static List<String> userPages() {
