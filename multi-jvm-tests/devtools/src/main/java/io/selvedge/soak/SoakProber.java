@@ -255,6 +255,7 @@ final class SoakProber implements AutoCloseable {
                 var client = probe.target().client();
                 if (channel.equals(sockets.channels.getFirst())) {
                     if (model.mustDrop(client, sockets.pod)) {
+counts.merge(Kind.DENIED, new Count(1, 1), Count::plus);
                         log.violation(
                                 "%s reached %s against a policy or a Community"
                                         .formatted(client.name(), sockets.pod.name()));
@@ -290,7 +291,10 @@ final class SoakProber implements AutoCloseable {
     }
 
     private void count(Probe probe, int answered) {
-        probe.kinds().forEach(kind -> counts.merge(kind, new Count(1, answered), Count::plus));
+        for (var kind : probe.kinds()) {
+  // A denial can end while a probe is under way, so receive() counts the forbidden arrivals.
+  counts.merge(kind, new Count(1, kind == Kind.DENIED ? 0 : answered), Count::plus);
+}
     }
 
     private static void close(DatagramChannel channel) {

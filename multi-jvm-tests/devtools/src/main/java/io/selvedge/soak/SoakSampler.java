@@ -18,11 +18,14 @@ import java.util.TreeMap;
 
 /** Measures the lab, and checks its clear-text counters. Thread-safe. */
 final class SoakSampler {
-    private final Lab lab;
+    private static final int MIN_PROBES_PER_SAMPLE = 100;
+
+private final Lab lab;
     private final SoakLog log;
     private final SoakProber prober;
     private final Map<SoakProber.Kind, SoakProber.Count> totals = new TreeMap<>();
-    private long clearTextPackets;
+    private final Map<SoakProber.Kind, SoakProber.Count> unplotted = new TreeMap<>();
+private long clearTextPackets;
     private long at;
 
     SoakSampler(Lab lab, SoakLog log, SoakProber prober) {
@@ -47,13 +50,13 @@ final class SoakSampler {
             prober.takeCounts()
                     .forEach((kind, count) -> {
                         totals.merge(kind, count, SoakProber.Count::plus);
-                        add(
-                                SoakMetric.AVAILABILITY,
-                                kind.name().toLowerCase(Locale.ROOT),
-                                0,
-                                100.0 * count.answered() / count.sent());
-                    });
-            add(
+                        var sum = unplotted.merge(kind, count, SoakProber.Count::plus);
+if (sum.sent() >= MIN_PROBES_PER_SAMPLE) {
+unplotted.remove(kind);
+add(SoakMetric.AVAILABILITY, kind.name().toLowerCase(Locale.ROOT), 0, 100.0 * sum.answered() / sum.sent());
+}
+});
+add(
                     SoakMetric.LOAD,
                     "host",
                     0,
