@@ -16,8 +16,7 @@ no_relay() { [[ "$(lab status)" != *relay* ]]; }
 build_of() {
   local directory="${XDG_CACHE_HOME:-$HOME/.cache}/selvedge/release-$(git rev-parse --short=8 "$1")"
   [ -e "$directory/selvedge" ] || { mkdir -p "$directory" && git archive "$1" | tar -x -C "$directory"; }
-  "$directory/selvedge" version >/dev/null || return
-  "$directory/selvedge" build &>/dev/null || true # An older launcher has recorded all archives by now, and rejects this command.
+  "$directory/selvedge" build >/dev/null || return
   echo "$directory"
 }
 

@@ -5,11 +5,11 @@ name=timing && . "$(dirname "$0")/common.sh"
 baseline="$(build_of "${1:?specify a commit}")" pause=0.05
 jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/proc/$pid/comm" || echo "$pid"; done; }
 # Prints the uptime at which the edge is healthy. A single process polls, because one process per request would take a
-# fifth of a core from the starting node. The oldest builds report 'converged' instead of a health value.
+# fifth of a core from the starting node.
 healthy_at() {
   timeout 300 perl -MIO::Socket::UNIX -e 'while (1) {
     select undef, undef, undef, 0.03; my $node = IO::Socket::UNIX->new($ARGV[0]) or next; print $node "status\n"; local $/;
-    last if <$node> =~ /"converged":true|"inSync":[a-z]+,"health":"(?:$ARGV[1])"/ }
+    last if <$node> =~ /"inSync":[a-z]+,"health":"(?:$ARGV[1])"/ }
     open my $up, "/proc/uptime"; print <$up> =~ /^(\S+)/' "$root/nodes/edge1/data/node.sock" healthy
 }
 age() { awk -v now="$(healthy_at)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
