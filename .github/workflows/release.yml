@@ -39,11 +39,12 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      # The Debian package includes a runtime from this JDK. Temurin also runs on Debian 12, unlike the JDK of Debian 13.
+      # The amd64 package includes a runtime from this JDK. Temurin also runs on Debian 12, unlike the JDK of Debian 13.
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
           java-version: "25"
+          check-latest: true
       - name: Build the release
         run: ./selvedge release
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -1,6 +1,6 @@
 module selvedge.io/cni-plugins
 
-go 1.26.8
+go 1.26.12
 
 tool (
 	github.com/containernetworking/plugins/plugins/ipam/host-local

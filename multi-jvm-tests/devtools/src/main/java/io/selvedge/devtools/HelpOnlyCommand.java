@@ -116,21 +116,28 @@ abstract sealed class HelpOnlyCommand implements Runnable {
         private boolean noArchive;
     }
 
-    /** Declares the help for {@code selvedge package}. */
+    /** Declares the help and options for {@code selvedge package}. */
     @Command(
             name = "package",
-            description =
-                    "Build the Debian package for this host's architecture in" + " target/package.",
-            footer = "  selvedge package")
-    static final class BuildPackage extends HelpOnlyCommand {}
+            description = "Build the Debian package in target/package.",
+            footer = {"  selvedge package", "  selvedge package --arch arm64"})
+    @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection
+    static final class BuildPackage extends HelpOnlyCommand {
+        @Option(
+                names = "--arch",
+                paramLabel = "ARCHITECTURE",
+                description = "Architecture to build for: amd64 or arm64 (default: this host's).")
+        private String architecture = "";
+    }
 
     /** Declares the help and options for {@code selvedge release}. */
     @Command(
             name = "release",
             description = {
                 "Build all files of a release in target/release.",
-                "These are the CLI archive, the images, the chart, the Debian package, their SBOMs"
-                        + " and SHA256SUMS. Nothing is uploaded."
+                "These are the CLI archive, the images, the chart, the Debian packages, their SBOMs"
+                        + " and SHA256SUMS. The images get Debian's latest security updates."
+                        + " Nothing is uploaded."
             },
             footer = {"  selvedge release", "  selvedge release --arch amd64"})
     @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
@@ -139,11 +146,8 @@ abstract sealed class HelpOnlyCommand implements Runnable {
         @Option(
                 names = "--arch",
                 paramLabel = "ARCHITECTURE",
-                description = "Architecture of the images: amd64 or arm64 (default: both).")
+                description = "Architecture to build for: amd64 or arm64 (default: both).")
         private List<String> architectures = List.of();
-
-        @Option(names = "--update", description = "Check the Debian mirror for newer packages.")
-        private boolean update;
 
         @Option(
                 names = "--no-archive",
