@@ -16,6 +16,7 @@ import io.selvedge.pki.CertificateRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,10 +75,10 @@ class FrozenEnrollmentTest {
         var invitation =
                 new InvitationStore(samples.resolve("invitations")).of("edge9").orElseThrow();
 
-        assertThat(registration.keys()).isNotNull();
+        var keys = Objects.requireNonNull(registration.keys());
         assertThat(registration.revoked()).hasSize(1);
         assertThat(invitation.hasJoined()).isTrue();
-        assertThat(invitation.usedBy()).isEqualTo(registration.keys().recordKey());
+        assertThat(invitation.usedBy()).isEqualTo(keys.recordKey());
     }
 
     private String text(String name) throws IOException {
