@@ -2,14 +2,15 @@
 # Tests an upgrade from the baseline, which is the last commit that changed multi-jvm-tests/frozen/BASELINE.
 # The baseline creates three clusters. Their nodes then switch to this build and back on the same files, while nodes and
 # clusters of each version join the other version. Takes about ten minutes. Exits with 77 if Git lacks the baseline.
-name=upgrade && . "$(dirname "$0")/common.sh"
+cd "$(dirname "$0")/../.." || exit
 frozen=multi-jvm-tests/frozen
-baseline="$(git log -1 --format=%H -- $frozen/BASELINE 2>/dev/null)" || true
+baseline="$(git log -1 --format=%H -- $frozen/BASELINE 2>/dev/null)"
 # The oldest commit of a shallow clone appears to add every file.
 if [ -z "$baseline" ] || grep -qsx "$baseline" "$(git rev-parse --git-path shallow)"; then
   echo "the baseline is not in this checkout's history; use a Git clone, and run 'git fetch --unshallow' if it is shallow"
   exit 77
 fi
+name=upgrade && . deploy/validation/common.sh
 git diff --stat --exit-code "$baseline" -- $frozen || fail "$frozen may change only together with BASELINE; see docs/contributing/release.md"
 old="$(build_of "$baseline")" new=$PWD
 host=$root/cluster-beijing nodes=({beijing,shanghai}-{cloud1,edge1} suzhou-cloud1) pods=(bj-cloud bj-edge)
