@@ -65,6 +65,7 @@ add_edge() { # BUILD NODE
 
 "$new/selvedge" build >/dev/null
 "$old/selvedge" lab --lab $name up -f "$old/examples/multi-cluster" --no-join --timeout 200s >/dev/null
+sed -i 's/, suzhou.connector//' "$host/intent/communities.yaml" # 'doctor' reports a member whose cluster has not joined.
 cat >"$host/intent/upgrade.yaml" <<END
 { apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: { name: store }, spec: { members: [beijing.edge1] } }
 ---
@@ -79,6 +80,7 @@ check_change
 
 switch_to "$new" beijing-cloud1
 join_cluster "$old" suzhou "$new"
+cp "$old/examples/multi-cluster/beijing/communities.yaml" "$host/intent"
 await reaches suzhou-sz-cloud beijing-bj-cloud
 add_edge "$old" edge3
 check_change
