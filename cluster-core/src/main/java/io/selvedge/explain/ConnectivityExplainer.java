@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.model.Texts;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
@@ -172,8 +173,7 @@ public final class ConnectivityExplainer {
                             ? payload.name().equals(target)
                                     || grant.getKey().toString().equals(target)
                             : payload.fabricAddress().equals(address)
-                                    || payload.podCidrs().stream()
-                                            .anyMatch(cidr -> cidr.contains(address));
+                                    || address.isWithin(payload.podCidrs());
             if (matches) {
                 return grant.getKey();
             }
@@ -241,7 +241,7 @@ public final class ConnectivityExplainer {
     private @Nullable PlanReason allowReason() {
         for (var from : here.payload().podCidrs()) {
             for (var to : there.payload().podCidrs()) {
-                if (from.isV6() == to.isV6()) {
+                if (from.hasFamilyOf(to)) {
                     var planned = context.plan().filter().get(new AllowedCidrPair(from, to).key());
                     if (planned != null) {
                         return planned.reason();
@@ -348,7 +348,7 @@ public final class ConnectivityExplainer {
                                                         : "ipsec-direct"));
         if (path != null && path.state() == PeerPath.State.UP) {
             var description =
-                    "IKE SA %s with %s".formatted(commaSeparated(path.ikeIds()), nextHop.name());
+                    "IKE SA %s with %s".formatted(Texts.join(", ", path.ikeIds()), nextHop.name());
             if (fault == null) {
                 addPassed(Requirement.IKE, description, records);
             } else {
@@ -389,14 +389,11 @@ public final class ConnectivityExplainer {
         return nextHop().equals(planned) ? null : planned.alternates().endToEnd();
     }
 
-    private static String commaSeparated(Collection<?> all) {
-        return all.stream().map(String::valueOf).collect(Collectors.joining(", "));
-    }
 
     private String routes() {
         var by = context.plan().cloud().connectorAddresses();
         if (!by.isEmpty()) {
-            return "follows the cloud CNI's route to " + commaSeparated(by);
+            return "follows the cloud CNI's route to " + Texts.join(", ", by);
         }
         var nextHop = nextHop();
         if (context.plan().isForwarding() && !nextHop.peer().equals(subject())) {
@@ -504,7 +501,7 @@ public final class ConnectivityExplainer {
 
     private static String pods(TrustedPayload<NodeGrant> grant) {
         var cidrs = grant.payload().podCidrs();
-        return cidrs.isEmpty() ? "no pods" : "pods in " + commaSeparated(cidrs);
+        return cidrs.isEmpty() ? "no pods" : "pods in " + Texts.join(", ", cidrs);
     }
 
     private void addPassed(Requirement link, String message, List<String> records) {

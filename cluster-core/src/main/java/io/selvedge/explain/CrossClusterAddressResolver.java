@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
@@ -50,7 +51,7 @@ public final class CrossClusterAddressResolver {
                                 own.admission().podCidrs(),
                                 own.admission().reservedCidrs())
                         .anyMatch(
-                                cidrs -> cidrs.stream().anyMatch(each -> each.contains(address)))) {
+                                cidrs -> address.isWithin(cidrs))) {
             return address;
         }
         rejectOwnExposed(set, address);
@@ -64,9 +65,7 @@ public final class CrossClusterAddressResolver {
                     "%s has different meanings in the clusters %s: add the cluster, as in %1$s@%3$s"
                             .formatted(
                                     address,
-                                    meanings.values().stream()
-                                            .limit(5)
-                                            .collect(Collectors.joining(", ")),
+                                    Texts.first(meanings.values(), 5),
                                     meanings.firstEntry().getValue()));
         }
         return meanings.isEmpty() ? address : meanings.firstKey();

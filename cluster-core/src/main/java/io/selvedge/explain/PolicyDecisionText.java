@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Peer;
@@ -108,7 +109,7 @@ public final class PolicyDecisionText {
     }
 
     public static String name(Direction direction) {
-        return direction.name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(direction);
     }
 
     private static String name(Tier tier) {

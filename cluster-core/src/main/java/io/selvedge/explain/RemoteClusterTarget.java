@@ -33,7 +33,7 @@ public record RemoteClusterTarget(
         var set = view.clusterSet();
         var address = ConnectivityExplainer.address(text);
         if (address != null) {
-            return set.remoteCidrs().stream().anyMatch(cidr -> cidr.contains(address))
+            return address.isWithin(set.remoteCidrs())
                     ? at(set, text, address)
                     : null;
         }
@@ -60,8 +60,7 @@ public record RemoteClusterTarget(
                                 ? null
                                 : profile.members().entrySet().stream()
                                         .filter(each ->
-                                                each.getValue().stream()
-                                                        .anyMatch(cidr -> cidr.contains(address)))
+                                                address.isWithin(each.getValue()))
                                         .map(each -> each.getKey())
                                         .findFirst()
                                         .orElse(null);
@@ -94,7 +93,7 @@ public record RemoteClusterTarget(
                         ? Stream.ofNullable(address)
                         : podCidrs(set).stream()
                                 .flatMap(cidr -> Stream.ofNullable(cidr.probeAddress())))
-                .filter(each -> sources.stream().anyMatch(source -> source.isV6() == each.isV6()))
+                .filter(each -> sources.stream().anyMatch(each::hasFamilyOf))
                 .findFirst()
                 .orElse(null);
     }

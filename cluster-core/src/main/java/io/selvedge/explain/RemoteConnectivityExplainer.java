@@ -202,8 +202,8 @@ public final class RemoteConnectivityExplainer {
         if (here.stream()
                 .noneMatch(one ->
                         address == null
-                                ? there.stream().anyMatch(other -> other.isV6() == one.isV6())
-                                : address.isV6() == one.isV6())) {
+                                ? there.stream().anyMatch(one::hasFamilyOf)
+                                : address.hasFamilyOf(one))) {
             return fail(
                     Requirement.PROFILE,
                     "the pods have no IP family in common: " + message,

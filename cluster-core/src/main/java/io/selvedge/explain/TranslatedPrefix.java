@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -54,7 +55,7 @@ public record TranslatedPrefix(String cluster, Cidr podCIDR, String from, Cidr r
 
     /** Returns the sentences of several prefixes on one line. */
     public static String describe(List<TranslatedPrefix> prefixes) {
-        return prefixes.stream().map(TranslatedPrefix::toString).collect(Collectors.joining("; "));
+        return Texts.join("; ", prefixes);
     }
 
     @Override

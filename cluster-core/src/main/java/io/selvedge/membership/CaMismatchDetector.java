@@ -50,7 +50,7 @@ record CaMismatchDetector(TlsStores stores) {
         try {
             socket.close();
         } catch (IOException closedBefore) {
-            LOG.atDebug().setCause(closedBefore).log("failed to close the socket");
+            LOG.debug("failed to close the socket", closedBefore);
         }
     }
 }

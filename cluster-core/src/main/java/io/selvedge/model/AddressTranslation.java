@@ -49,8 +49,8 @@ public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr
                     "a cluster can have at most %d translated pod CIDRs and %d aliases"
                             .formatted(ClusterSetAdmission.MAX_POD_CIDRS, MAX_ALIASES));
         }
-        own = Collections.unmodifiableSortedMap(new TreeMap<>(own));
-        aliases = Collections.unmodifiableSortedMap(new TreeMap<>(aliases));
+        own = Immutable.sortedMap(own);
+        aliases = Immutable.sortedMap(aliases);
         var locals = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
         var exposed = new TreeSet<>(locals);
         for (var pair : pairs(own, aliases)) {
@@ -141,7 +141,7 @@ public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr
 
     /** Returns whether a prefix in the exposed form is entirely within one that has an alias. */
     public boolean hasAlias(Cidr exposed) {
-        return aliases.values().stream().anyMatch(each -> each.contains(exposed));
+        return exposed.isWithin(aliases.values());
     }
 
     /**
@@ -152,7 +152,7 @@ public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr
      * @param remote whether it belongs to another cluster
      */
     public @Nullable PrefixPair conflictWith(Cidr exposed, boolean remote) {
-        if ((remote ? aliases : own).values().stream().anyMatch(each -> each.contains(exposed))) {
+        if (exposed.isWithin((remote ? aliases : own).values())) {
             return null;
         }
         return pairs().stream()

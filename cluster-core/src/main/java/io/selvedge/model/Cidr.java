@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero. */
-public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
+public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, InIpFamily {
     /**
      * The number of low-order address bits within which the health probe address is chosen. The
      * limit places the address near the start of a large IPv6 prefix.
@@ -63,6 +63,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return new Cidr(masked(address, length), length);
     }
 
+    @Override
     public boolean isV6() {
         return base.isV6();
     }
@@ -77,6 +78,16 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
 
     public boolean overlaps(Cidr other) {
         return contains(other) || other.contains(this);
+    }
+
+    /** Returns whether this CIDR overlaps at least one of the others. */
+    public boolean overlapsAny(Collection<Cidr> others) {
+        return others.stream().anyMatch(this::overlaps);
+    }
+
+    /** Returns whether one of the others contains this whole CIDR. */
+    public boolean isWithin(Collection<Cidr> others) {
+        return others.stream().anyMatch(other -> other.contains(this));
     }
 
     /** Returns a prefix that overlaps this prefix, or null. The set must have no overlaps. */
@@ -133,7 +144,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     /** Returns the gateway of the first prefix that has the same IP family as the address. */
     public static Optional<IpAddress> gatewayFor(IpAddress address, Collection<Cidr> prefixes) {
         return prefixes.stream()
-                .filter(each -> each.isV6() == address.isV6())
+                .filter(address::hasFamilyOf)
                 .map(Cidr::gateway)
                 .findFirst();
     }
@@ -151,15 +162,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return addressAt(offset);
     }
 
-    /**
-     * Returns the offset of an address from the base address. The address must be in this prefix,
-     * and the offset must fit in a {@code long}.
-     */
+    /** Returns the offset of an address in this CIDR. */
     public long index(IpAddress address) {
-        if (!contains(address)) {
-            throw new IllegalArgumentException(address + " is not in " + this);
-        }
-        return address.toBigInteger().subtract(base.toBigInteger()).longValueExact();
+        return blockIndex(base.bits(), address);
     }
 
     /**

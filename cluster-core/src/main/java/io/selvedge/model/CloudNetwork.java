@@ -37,9 +37,9 @@ public record CloudNetwork(
             new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
 
     public CloudNetwork {
-        pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
-        hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
-        apiServers = Collections.unmodifiableSortedMap(new TreeMap<>(apiServers));
+        pods = Immutable.sortedSet(pods);
+        hosts = Immutable.sortedMap(hosts);
+        apiServers = Immutable.sortedMap(apiServers);
     }
 
     /** The CNI plugin that provides the pod network in the cloud. */
@@ -50,7 +50,7 @@ public record CloudNetwork(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

@@ -25,6 +25,6 @@ public record CloudToEdgeAccess(boolean denied, SortedSet<IpAddress> addresses) 
     public static final CloudToEdgeAccess PODS_ONLY = new CloudToEdgeAccess(false, new TreeSet<>());
 
     public CloudToEdgeAccess {
-        addresses = Collections.unmodifiableSortedSet(new TreeSet<>(addresses));
+        addresses = Immutable.sortedSet(addresses);
     }
 }

@@ -84,14 +84,11 @@ public record ClusterSetAdmission(
             requireName("Community", community, ClusterSetIntent.MAX_COMMUNITY_NAME);
             members.forEach(member -> requireName("Community member", member, MAX_OBJECT_NAME));
         });
-        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
-        podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
-        reservedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(reservedCidrs));
-        exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
-        var copy = new TreeMap<String, SortedSet<String>>();
-        communities.forEach((community, members) ->
-                copy.put(community, Collections.unmodifiableSortedSet(new TreeSet<>(members))));
-        communities = Collections.unmodifiableSortedMap(copy);
+        retainedCidrs = Immutable.sortedSet(retainedCidrs);
+        podCidrs = Immutable.sortedSet(podCidrs);
+        reservedCidrs = Immutable.sortedSet(reservedCidrs);
+        exportNamespaces = Immutable.sortedSet(exportNamespaces);
+        communities = Immutable.sortedMap(communities, Immutable::sortedSet);
     }
 
     /** Returns this admission with other pod CIDRs, retained CIDRs and translation. */
@@ -142,7 +139,7 @@ public record ClusterSetAdmission(
 
     /** Returns whether the prefix is entirely within the cluster's pod CIDRs. */
     public boolean permits(Cidr prefix) {
-        return Cidr.merged(podCidrs).stream().anyMatch(own -> own.contains(prefix));
+        return prefix.isWithin(Cidr.merged(podCidrs));
     }
 
     public boolean mayExport(String namespace) {

@@ -56,13 +56,13 @@ public record ClusterSetIntent(
     public static final int MAX_COMMUNITY_NAME = 180;
 
     public ClusterSetIntent {
-        nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
-        remoteCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(remoteCidrs));
-        translationPool = Collections.unmodifiableSortedSet(new TreeSet<>(translationPool));
-        clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));
+        nodeCidrs = Immutable.sortedSet(nodeCidrs);
+        remoteCidrs = Immutable.sortedSet(remoteCidrs);
+        translationPool = Immutable.sortedSet(translationPool);
+        clusters = Immutable.sortedMap(clusters);
         communities = PersistentSortedMap.copyOf(communities);
-        deletedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(deletedNodes));
-        records = Collections.unmodifiableSortedMap(new TreeMap<>(records));
+        deletedNodes = Immutable.sortedSet(deletedNodes);
+        records = Immutable.sortedMap(records);
     }
 
     /**
@@ -76,8 +76,8 @@ public record ClusterSetIntent(
     public record DeclaredMemberCluster(
             SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces, boolean translateCidrs) {
         public DeclaredMemberCluster {
-            cidrs = Collections.unmodifiableSortedSet(new TreeSet<>(cidrs));
-            exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
+            cidrs = Immutable.sortedSet(cidrs);
+            exportNamespaces = Immutable.sortedSet(exportNamespaces);
         }
     }
 

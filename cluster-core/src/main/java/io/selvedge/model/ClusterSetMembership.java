@@ -31,9 +31,9 @@ public record ClusterSetMembership(
         int generation)
         implements Payload {
     public ClusterSetMembership {
-        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
-        allowedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(allowedCidrs));
-        nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
+        retainedCidrs = Immutable.sortedSet(retainedCidrs);
+        allowedCidrs = Immutable.sortedSet(allowedCidrs);
+        nodeCidrs = Immutable.sortedSet(nodeCidrs);
     }
 
     @Override

@@ -157,10 +157,10 @@ public record Intent(
             boolean requirePostQuantum) {
 
         public FabricIntent {
-            podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
-            clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
-            serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));
-            connectors = Collections.unmodifiableSortedMap(new TreeMap<>(connectors));
+            podPools = Immutable.sortedSet(podPools);
+            clusterCidrs = Immutable.sortedSet(clusterCidrs);
+            serviceCidrs = Immutable.sortedSet(serviceCidrs);
+            connectors = Immutable.sortedMap(connectors);
         }
     }
 
@@ -210,10 +210,10 @@ public record Intent(
         public static final String REGION = "topology.kubernetes.io/region";
 
         public NodeIntent {
-            roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
-            podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+            roles = Immutable.sortedSet(roles);
+            podCidrs = Immutable.sortedSet(podCidrs);
             publicAddresses = List.copyOf(publicAddresses);
-            blocks = Collections.unmodifiableSortedSet(new TreeSet<>(blocks));
+            blocks = Immutable.sortedSet(blocks);
         }
 
         /**
@@ -234,7 +234,7 @@ public record Intent(
      */
     public record CommunityIntent(String name, SortedSet<String> members, NodeSelection selection) {
         public CommunityIntent {
-            members = Collections.unmodifiableSortedSet(new TreeSet<>(members));
+            members = Immutable.sortedSet(members);
         }
 
         public CommunityIntent(String name, SortedSet<String> members) {
@@ -252,10 +252,7 @@ public record Intent(
     public record ServiceIntent(
             ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
         public ServiceIntent {
-            var copy = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
-            podsByNode.forEach((node, pods) ->
-                    copy.put(node, Collections.unmodifiableSortedSet(new TreeSet<>(pods))));
-            podsByNode = Collections.unmodifiableSortedMap(copy);
+            podsByNode = Immutable.sortedMap(podsByNode, Immutable::sortedSet);
         }
 
         public int pods() {

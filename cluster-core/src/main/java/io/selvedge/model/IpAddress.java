@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.Collection;
+import java.net.InetSocketAddress;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -12,7 +14,7 @@ import java.util.regex.Pattern;
  * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is
  * parsed as the IPv4 address.
  */
-public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
+public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamily {
     private static final Pattern ZERO_GROUPS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     public IpAddress {
@@ -40,6 +42,7 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
         return new BigInteger(1, bytes.toArray());
     }
 
+    @Override
     public boolean isV6() {
         return bytes.size() == 16;
     }
@@ -61,6 +64,11 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
                 && !inet.isAnyLocalAddress();
     }
 
+    /** Returns whether one of the CIDRs contains this address. */
+    public boolean isWithin(Collection<Cidr> cidrs) {
+        return cidrs.stream().anyMatch(cidr -> cidr.contains(this));
+    }
+
     public Cidr asCidr() {
         return new Cidr(this, bits());
     }
@@ -71,6 +79,10 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
         } catch (UnknownHostException impossible) {
             throw new AssertionError(impossible);
         }
+    }
+
+    public InetSocketAddress toSocketAddress(int port) {
+        return new InetSocketAddress(toInetAddress(), port);
     }
 
     @Override

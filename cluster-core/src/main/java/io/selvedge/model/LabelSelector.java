@@ -36,7 +36,7 @@ public record LabelSelector(List<Requirement> requirements) {
     /** A condition on one label. The values are empty unless the operator compares values. */
     public record Requirement(String key, Operator operator, SortedSet<String> values) {
         public Requirement {
-            values = Collections.unmodifiableSortedSet(new TreeSet<>(values));
+            values = Immutable.sortedSet(values);
         }
 
         public boolean matches(Map<String, String> labels) {
@@ -80,7 +80,7 @@ public record LabelSelector(List<Requirement> requirements) {
 
     /** Returns the selector in the syntax of {@code kubectl get --selector}. */
     public String text() {
-        return requirements.stream().map(Requirement::text).collect(Collectors.joining(","));
+        return Texts.join(",", requirements, Requirement::text);
     }
 
     /**

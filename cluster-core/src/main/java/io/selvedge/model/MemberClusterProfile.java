@@ -93,10 +93,7 @@ public record MemberClusterProfile(
         }
         trust = List.copyOf(trust);
         connectors = connectors.stream().sorted(Comparator.comparing(Connector::name)).toList();
-        var copy = new TreeMap<String, SortedSet<Cidr>>();
-        members.forEach((member, cidrs) ->
-                copy.put(member, Collections.unmodifiableSortedSet(new TreeSet<>(cidrs))));
-        members = Collections.unmodifiableSortedMap(copy);
+        members = Immutable.sortedMap(members, Immutable::sortedSet);
     }
 
     /** Returns the number of a member's prefixes that nodes use. The others remain blocked. */

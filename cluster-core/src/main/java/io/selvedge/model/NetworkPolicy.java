@@ -37,9 +37,7 @@ public record NetworkPolicy(
                     .thenComparing(NetworkPolicy::name);
 
     public NetworkPolicy {
-        var copy = new TreeMap<Direction, List<Rule>>();
-        rules.forEach((direction, list) -> copy.put(direction, List.copyOf(list)));
-        rules = Collections.unmodifiableSortedMap(copy);
+        rules = Immutable.sortedMap(rules, List::copyOf);
     }
 
     /** The stages of the evaluation, in order. Every NetworkPolicy is in {@link #NAMESPACE}. */
@@ -84,7 +82,7 @@ public record NetworkPolicy(
         /** The addresses of a CIDR that are in none of the exceptions, including those of pods. */
         record CidrPeer(Cidr cidr, SortedSet<Cidr> except) implements Peer {
             public CidrPeer {
-                except = Collections.unmodifiableSortedSet(new TreeSet<>(except));
+                except = Immutable.sortedSet(except);
             }
         }
 

@@ -19,7 +19,7 @@ public record NodePods(SortedMap<String, PodIdentity> pods, int part, int parts)
     public static final int MAX_PARTS = 256;
 
     public NodePods {
-        pods = Collections.unmodifiableSortedMap(new TreeMap<>(pods));
+        pods = Immutable.sortedMap(pods);
     }
 
     /** Creates the list of all pods of a node. */

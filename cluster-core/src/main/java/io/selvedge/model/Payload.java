@@ -61,11 +61,9 @@ public sealed interface Payload
 
         public FabricSettings {
 
-            clusterCidrs = sorted(clusterCidrs);
-            serviceCidrs = sorted(serviceCidrs);
-            var copy = new TreeMap<Subject, List<IpAddress>>();
-            connectors.forEach((node, addresses) -> copy.put(node, List.copyOf(addresses)));
-            connectors = Collections.unmodifiableSortedMap(copy);
+            clusterCidrs = Immutable.sortedSet(clusterCidrs);
+            serviceCidrs = Immutable.sortedSet(serviceCidrs);
+            connectors = Immutable.sortedMap(connectors, List::copyOf);
         }
 
         /** Returns whether the fabric has more than one connector, so that failover is possible. */
@@ -117,11 +115,11 @@ public sealed interface Payload
             implements Payload {
 
         public NodeGrant {
-            roles = sorted(roles);
-            podCidrs = sorted(podCidrs);
+            roles = Immutable.sortedSet(roles);
+            podCidrs = Immutable.sortedSet(podCidrs);
             publicAddresses = List.copyOf(publicAddresses);
-            communities = sorted(communities);
-            backbone = sorted(backbone);
+            communities = Immutable.sortedSet(communities);
+            backbone = Immutable.sortedSet(backbone);
         }
 
         public boolean isEdge() {
@@ -213,7 +211,7 @@ public sealed interface Payload
      */
     record Community(String name, SortedSet<Subject> members) implements Payload {
         public Community {
-            members = sorted(members);
+            members = Immutable.sortedSet(members);
         }
 
         @Override
@@ -344,7 +342,7 @@ public sealed interface Payload
         public static final int MAX_LIVE = 500;
 
         public Roster {
-            live = sorted(live);
+            live = Immutable.sortedSet(live);
             if (publication < 1) {
                 throw new IllegalArgumentException("the publication number must be at least 1");
             }
@@ -369,7 +367,4 @@ public sealed interface Payload
         }
     }
 
-    private static <T> SortedSet<T> sorted(Collection<T> values) {
-        return Collections.unmodifiableSortedSet(new TreeSet<>(values));
-    }
 }

@@ -22,7 +22,7 @@ public record PeerLatencies(SortedMap<Subject, Integer> distances) implements Pa
     public static final int DISTANCE_MAX = 6;
 
     public PeerLatencies {
-        distances = Collections.unmodifiableSortedMap(new TreeMap<>(distances));
+        distances = Immutable.sortedMap(distances);
     }
 
     @Override

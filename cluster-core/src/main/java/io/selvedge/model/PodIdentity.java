@@ -29,7 +29,7 @@ public record PodIdentity(
     public static final String OVERSIZED_LABEL = "selvedge.io/labels-omitted";
 
     public PodIdentity {
-        labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+        labels = Immutable.sortedMap(labels);
         ports = List.copyOf(ports);
         addresses = List.copyOf(addresses);
     }

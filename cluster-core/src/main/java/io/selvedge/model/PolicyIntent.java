@@ -40,8 +40,8 @@ public record PolicyIntent(
             new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
 
     public PolicyIntent {
-        policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));
-        namespaces = Collections.unmodifiableSortedMap(new TreeMap<>(namespaces));
+        policies = Immutable.sortedMap(policies);
+        namespaces = Immutable.sortedMap(namespaces);
         podsByNode = PersistentSortedMap.copyOf(podsByNode);
     }
 }

@@ -23,7 +23,7 @@ public record PolicySnapshotIndex(
     public static final int DIGEST_SIZE = 16;
 
     public PolicySnapshotIndex {
-        buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
+        buckets = Immutable.sortedMap(buckets);
     }
 
     /**

@@ -35,7 +35,7 @@ public record RemoteClusterRoutes(SortedMap<String, Route> clusters) implements 
     public record Route(State state, String connector, long since) {}
 
     public RemoteClusterRoutes {
-        clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));
+        clusters = Immutable.sortedMap(clusters);
     }
 
     public boolean reaches(String cluster) {

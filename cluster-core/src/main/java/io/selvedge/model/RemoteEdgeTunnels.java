@@ -14,7 +14,7 @@ import java.util.TreeSet;
  */
 public record RemoteEdgeTunnels(SortedSet<Subject> direct) implements Payload {
     public RemoteEdgeTunnels {
-        direct = Collections.unmodifiableSortedSet(new TreeSet<>(direct));
+        direct = Immutable.sortedSet(direct);
     }
 
     @Override

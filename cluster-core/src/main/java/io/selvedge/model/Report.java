@@ -77,7 +77,7 @@ public sealed interface Report {
         public static final int PEERS_MAX = 16;
 
         public PlannedPeerRange {
-            peers = Collections.unmodifiableSortedSet(new TreeSet<>(peers));
+            peers = Immutable.sortedSet(peers);
             if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
                 throw new IllegalArgumentException(
                         ("an inventory can list at most %d peers, and only the last"

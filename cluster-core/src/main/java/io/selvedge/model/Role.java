@@ -25,6 +25,6 @@ public enum Role {
 
     @Override
     public String toString() {
-        return name().toLowerCase(java.util.Locale.ROOT);
+        return EnumNames.lower(this);
     }
 }

@@ -56,9 +56,9 @@ public record ServiceExportSettings(
             Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
 
     public ServiceExportSettings {
-        labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
-        annotations = Collections.unmodifiableSortedMap(new TreeMap<>(annotations));
-        appProtocols = Collections.unmodifiableSortedMap(new TreeMap<>(appProtocols));
+        labels = Immutable.sortedMap(labels);
+        annotations = Immutable.sortedMap(annotations);
+        appProtocols = Immutable.sortedMap(appProtocols);
         families = families.stream().distinct().toList();
         if (createdAt < 0 || createdAt > MAX_CREATED_AT) {
             throw new IllegalArgumentException("the creation time must be from 1970 to 9999");

@@ -40,11 +40,11 @@ public record ServiceExposure(
                     List.of());
 
     public ServiceExposure {
-        externalIps = Collections.unmodifiableSortedSet(new TreeSet<>(externalIps));
-        loadBalancerIps = Collections.unmodifiableSortedSet(new TreeSet<>(loadBalancerIps));
-        proxyIps = Collections.unmodifiableSortedSet(new TreeSet<>(proxyIps));
+        externalIps = Immutable.sortedSet(externalIps);
+        loadBalancerIps = Immutable.sortedSet(loadBalancerIps);
+        proxyIps = Immutable.sortedSet(proxyIps);
         sourceRanges = Collections.unmodifiableSortedSet(Cidr.merged(sourceRanges));
-        skipped = Collections.unmodifiableSortedSet(new TreeSet<>(skipped));
+        skipped = Immutable.sortedSet(skipped);
         notes = List.copyOf(notes);
     }
 

@@ -37,8 +37,8 @@ public record ServiceSpec(
 
     public ServiceSpec {
         clusterIps = List.copyOf(clusterIps);
-        ports = Collections.unmodifiableSortedSet(new TreeSet<>(ports));
-        pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
+        ports = Immutable.sortedSet(ports);
+        pods = Immutable.sortedSet(pods);
         options = Options.DEFAULT.equals(options) ? Options.DEFAULT : options; // saves memory
         if (affinitySeconds < 0) {
             throw new IllegalArgumentException("the session affinity timeout must not be negative");
@@ -108,7 +108,7 @@ public record ServiceSpec(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 
@@ -122,7 +122,7 @@ public record ServiceSpec(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 
@@ -167,7 +167,7 @@ public record ServiceSpec(
                         null);
 
         public Options {
-            selector = Collections.unmodifiableSortedMap(new TreeMap<>(selector));
+            selector = Immutable.sortedMap(selector);
             topologyLevels = List.copyOf(topologyLevels);
             exposure = ServiceExposure.NONE.equals(exposure) ? ServiceExposure.NONE : exposure;
         }
@@ -322,11 +322,11 @@ public record ServiceSpec(
             targets =
                     targets.isEmpty()
                             ? Collections.emptySortedMap()
-                            : Collections.unmodifiableSortedMap(new TreeMap<>(targets));
+                            : Immutable.sortedMap(targets);
             flags =
                     flags.isEmpty()
                             ? Collections.emptySortedSet()
-                            : Collections.unmodifiableSortedSet(new TreeSet<>(flags));
+                            : Immutable.sortedSet(flags);
         }
 
         public boolean has(EndpointFlag flag) {

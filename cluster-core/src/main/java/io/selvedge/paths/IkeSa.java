@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IkeWorkerDaemon;
@@ -221,8 +222,8 @@ public record IkeSa(
             long packetsIn,
             long packetsOut) {
         public ChildSa {
-            local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
-            remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
+            local = Immutable.sortedSet(local);
+            remote = Immutable.sortedSet(remote);
         }
 
         private ChildSa withId(long other) {
@@ -239,8 +240,8 @@ public record IkeSa(
          * prefix {@code to}.
          */
         boolean covers(IpAddress source, Cidr to) {
-            return local.stream().anyMatch(each -> each.contains(source))
-                    && remote.stream().anyMatch(each -> each.contains(to));
+            return source.isWithin(local)
+                    && to.isWithin(remote);
         }
     }
 }

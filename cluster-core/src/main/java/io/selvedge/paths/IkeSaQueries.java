@@ -75,7 +75,7 @@ public final class IkeSaQueries {
     private static boolean hasPlannedEndpoints(IkeSa sa, Connection connection) {
         var to = sa.remoteAddress();
         return connection.remoteAddresses().contains(to)
-                && connection.remoteAddresses().getFirst().isV6() == to.isV6()
+                && connection.remoteAddresses().getFirst().hasFamilyOf(to)
                 && connection.remotePorts().contains(sa.remotePort())
                 && (connection.localAddress() == null
                         || connection.localAddress().equals(sa.localAddress()));

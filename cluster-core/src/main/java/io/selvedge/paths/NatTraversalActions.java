@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.Map;
@@ -32,8 +33,8 @@ public record NatTraversalActions(
         Set<IpAddress> uplinks,
         int tcpPort) {
     public NatTraversalActions {
-        punches = Collections.unmodifiableSortedSet(new TreeSet<>(punches));
-        stunServers = Collections.unmodifiableSortedSet(new TreeSet<>(stunServers));
+        punches = Immutable.sortedSet(punches);
+        stunServers = Immutable.sortedSet(stunServers);
         stunClients = Map.copyOf(stunClients);
         tcpForwards = Map.copyOf(tcpForwards);
         uplinks = Set.copyOf(uplinks);

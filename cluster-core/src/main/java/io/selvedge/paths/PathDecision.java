@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
@@ -52,12 +53,12 @@ public record PathDecision(
         Set<Subject> workerBypassed,
         boolean settled) {
     public PathDecision {
-        ikeProbeTargets = Collections.unmodifiableSortedSet(new TreeSet<>(ikeProbeTargets));
-        unresponsive = Collections.unmodifiableSortedSet(new TreeSet<>(unresponsive));
-        probedPeers = Collections.unmodifiableSortedSet(new TreeSet<>(probedPeers));
-        unanswered = Collections.unmodifiableSortedSet(new TreeSet<>(unanswered));
+        ikeProbeTargets = Immutable.sortedSet(ikeProbeTargets);
+        unresponsive = Immutable.sortedSet(unresponsive);
+        probedPeers = Immutable.sortedSet(probedPeers);
+        unanswered = Immutable.sortedSet(unanswered);
         actions = List.copyOf(actions);
-        monitoredConnectors = Collections.unmodifiableSortedSet(new TreeSet<>(monitoredConnectors));
+        monitoredConnectors = Immutable.sortedSet(monitoredConnectors);
         localRecords = List.copyOf(localRecords);
         udpBlocked = Set.copyOf(udpBlocked);
         workerBypassed = Set.copyOf(workerBypassed);

@@ -154,7 +154,7 @@ final class AllowRulePlanner {
         }
         for (var source : from.pods()) {
             for (var destination : to.pods()) {
-                if (source.cidr().isV6() == destination.cidr().isV6()) {
+                if (source.cidr().hasFamilyOf(destination.cidr())) {
                     filter.put(
                             AllowedCidrPair.key(source.text(), destination.text()),
                             new PlannedResource<>(

@@ -184,7 +184,7 @@ record BaseNodePlan(
             // Without an overlay network, traffic within the cloud may need the default route.
             if (own == null
                     || !own.payload().podCidrs().isEmpty()
-                    || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
+                    || !cluster.overlapsAny(settings.payload().cloud().pods())) {
                 ip.add(
                         new PlannedResource<>(
                                 Route.unreachable(cluster), failClosedReason(settings)));
@@ -274,7 +274,7 @@ record BaseNodePlan(
                             Rule.toMain(pods, HostNetworkSettings.FIRST_PRIORITY), reason));
             filter.add(new PlannedResource<>(new FilterResource.LocalPodCidr(pods), reason));
             for (var other : podCidrs) {
-                if (other.isV6() == pods.isV6()) {
+                if (other.hasFamilyOf(pods)) {
                     filter.add(
                             new PlannedResource<>(
                                     new FilterResource.AllowedCidrPair(pods, other), reason));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
@@ -44,6 +45,6 @@ public record CloudAccessPlan(
         connectorAddresses = List.copyOf(connectorAddresses);
         connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
         connectorsByRemotePrefix =
-                Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByRemotePrefix));
+                Immutable.sortedMap(connectorsByRemotePrefix);
     }
 }

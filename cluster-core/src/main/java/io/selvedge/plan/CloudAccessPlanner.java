@@ -89,7 +89,7 @@ final class CloudAccessPlanner {
         for (var there : config.supported(cloud.pods())) {
             if (own.isEdge()) {
                 for (var here : own.podCidrs()) {
-                    if (here.isV6() == there.isV6()) {
+                    if (here.hasFamilyOf(there)) {
                         put(fixed, new AllowedCidrPair(here, there), reason);
                         put(fixed, new AllowedCidrPair(there, here), reason);
                     }

@@ -152,7 +152,7 @@ final class ClusterSetHostResources {
             add(Route.unreachable(cidr), reason);
             // A cloud agent's packets leave through the other CNI plugin. The connector filters
             // them.
-            if (connectorsByPrefix.keySet().stream().noneMatch(cidr::overlaps)) {
+            if (!cidr.overlapsAny(connectorsByPrefix.keySet())) {
                 add(new FilterResource.ClusterCidr(cidr), reason);
             }
             if (!otherCni) {
@@ -326,7 +326,7 @@ final class ClusterSetHostResources {
             if (Stream.concat(own.podCidrs().stream(), in.settings().cloud().pods().stream())
                     .anyMatch(prefix::overlaps)) {
                 allow(prefix, remote, reason);
-            } else if (remote.stream().anyMatch(each -> each.isV6() == prefix.isV6())) {
+            } else if (remote.stream().anyMatch(prefix::hasFamilyOf)) {
                 relayed.add(prefix);
             }
         }
@@ -348,7 +348,7 @@ final class ClusterSetHostResources {
 
     private void allow(Cidr here, SortedSet<Cidr> there, PlanReason reason) {
         for (var other : there) {
-            if (here.isV6() == other.isV6() && config.supports(here)) {
+            if (here.hasFamilyOf(other) && config.supports(here)) {
                 families.add(here.isV6());
                 add(new AllowedCidrPair(here, other), reason);
                 add(new AllowedCidrPair(other, here), reason);

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -17,12 +19,12 @@ import java.util.stream.Collectors;
 public record Conflist(String name, String bridge, int mtu, SortedSet<Cidr> podCidrs)
         implements HostResource {
     public Conflist {
-        podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+        podCidrs = Immutable.sortedSet(podCidrs);
     }
 
     @Override
     public String key() {
-        var cidrs = podCidrs.stream().map(Cidr::toString).collect(Collectors.joining(","));
+        var cidrs = Texts.join(",", podCidrs);
         return "conflist %s bridge %s mtu %d pods %s".formatted(name, bridge, mtu, cidrs);
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Subject;
@@ -60,7 +61,7 @@ record DirectPath(
         }
 
         private DirectPath from(NodePublicEndpoint initiator, String why) {
-            var at = addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
+            var at = Texts.join(", ", addresses);
             var rule =
                     "%s is reachable at %s%s; %s"
                             .formatted(name, at, port == 0 ? "" : " port " + port, why);

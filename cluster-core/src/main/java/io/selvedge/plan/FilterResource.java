@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Digests;
@@ -61,10 +63,10 @@ public sealed interface FilterResource extends HostResource {
             @Nullable OverlayAddressTranslation translation)
             implements FilterResource {
         public FixedRules {
-            rateLimitExempt = Collections.unmodifiableSortedSet(new TreeSet<>(rateLimitExempt));
-            protectedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(protectedCidrs));
-            tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
-            localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
+            rateLimitExempt = Immutable.sortedSet(rateLimitExempt);
+            protectedCidrs = Immutable.sortedSet(protectedCidrs);
+            tunnelDevices = Immutable.sortedSet(tunnelDevices);
+            localDevices = Immutable.sortedSet(localDevices);
         }
 
         /** Creates the rules of a node without the overlay. */
@@ -239,12 +241,12 @@ public sealed interface FilterResource extends HostResource {
         public boolean reaches(CommunityCidr other) {
             return community.equals(other.community)
                     && side.partner() == other.side
-                    && cidr.isV6() == other.cidr.isV6();
+                    && cidr.hasFamilyOf(other.cidr);
         }
 
         @Override
         public String key() {
-            return "member " + community + " " + side.name().toLowerCase(Locale.ROOT) + " " + cidr;
+            return "member " + community + " " + EnumNames.lower(side) + " " + cidr;
         }
     }
 

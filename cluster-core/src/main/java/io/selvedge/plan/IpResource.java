@@ -12,6 +12,8 @@ import static io.selvedge.plan.HostNetworkSettings.RELAY_TABLE;
 import static io.selvedge.plan.HostNetworkSettings.UNREACHABLE_METRIC;
 import static io.selvedge.plan.HostNetworkSettings.UPLINK_METRIC;
 
+import io.selvedge.model.Texts;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
@@ -461,12 +463,12 @@ public sealed interface IpResource extends HostResource {
      */
     record PodBridge(String name, SortedSet<Cidr> podCidrs) implements IpResource {
         public PodBridge {
-            podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+            podCidrs = Immutable.sortedSet(podCidrs);
         }
 
         @Override
         public String key() {
-            return "bridge " + name + " pods " + joined(podCidrs);
+            return "bridge " + name + " pods " + Texts.join(",", podCidrs);
         }
     }
 
@@ -477,18 +479,15 @@ public sealed interface IpResource extends HostResource {
      */
     record ProbeNetns(String bridge, SortedSet<Cidr> podCidrs) implements IpResource {
         public ProbeNetns {
-            podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+            podCidrs = Immutable.sortedSet(podCidrs);
         }
 
         @Override
         public String key() {
-            return "probe on " + bridge + " pods " + joined(podCidrs);
+            return "probe on " + bridge + " pods " + Texts.join(",", podCidrs);
         }
     }
 
-    private static String joined(SortedSet<Cidr> cidrs) {
-        return cidrs.stream().map(Cidr::toString).collect(Collectors.joining(","));
-    }
 
     /**
      * Enables packet forwarding on a network device, even if replies arrive on a different device.

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Digests;
@@ -66,8 +67,8 @@ public sealed interface IpsecResource extends HostResource {
             implements IpsecResource {
         public Connection {
             remoteAddresses = List.copyOf(remoteAddresses);
-            localSelectors = Collections.unmodifiableSortedSet(new TreeSet<>(localSelectors));
-            remoteSelectors = Collections.unmodifiableSortedSet(new TreeSet<>(remoteSelectors));
+            localSelectors = Immutable.sortedSet(localSelectors);
+            remoteSelectors = Immutable.sortedSet(remoteSelectors);
         }
 
         /** Creates a connection with one CHILD_SA and derives its name from the settings. */
@@ -283,8 +284,8 @@ public sealed interface IpsecResource extends HostResource {
      */
     record TrafficSelectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
         public TrafficSelectors {
-            local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
-            remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
+            local = Immutable.sortedSet(local);
+            remote = Immutable.sortedSet(remote);
         }
 
         /**
@@ -307,7 +308,7 @@ public sealed interface IpsecResource extends HostResource {
 
         private static SortedSet<Cidr> ofFamilies(SortedSet<Cidr> some, SortedSet<Cidr> others) {
             return some.stream()
-                    .filter(each -> others.stream().anyMatch(other -> other.isV6() == each.isV6()))
+                    .filter(each -> others.stream().anyMatch(each::hasFamilyOf))
                     .collect(Collectors.toCollection(TreeSet::new));
         }
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
@@ -65,7 +66,7 @@ public record NodeAddressNatPlan(
         pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
         remotePods = PersistentSortedSet.copyOf(remotePods);
         remoteGateways = PersistentSortedMap.copyOf(remoteGateways);
-        localGateways = Collections.unmodifiableSortedMap(new TreeMap<>(localGateways));
+        localGateways = Immutable.sortedMap(localGateways);
         senders = List.copyOf(senders);
         otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import java.util.Collections;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
 public record OverlayAddressTranslation(
         AddressTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
     public OverlayAddressTranslation {
-        exposedPodCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(exposedPodCidrs));
+        exposedPodCidrs = Immutable.sortedSet(exposedPodCidrs);
     }
 
     @Override

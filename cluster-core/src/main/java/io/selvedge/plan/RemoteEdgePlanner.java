@@ -315,7 +315,7 @@ final class RemoteEdgePlanner {
             return address.isRoutable()
                     && config.supports(address.asCidr())
                     && !limits.overlapsLocal(address.asCidr())
-                    && in.set().remoteCidrs().stream().noneMatch(cidr -> cidr.contains(address));
+                    && !address.isWithin(in.set().remoteCidrs());
         }
     }
 

@@ -349,7 +349,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         var routes = new ArrayList<Route>();
         for (var cidr : remote) {
             var source = source(here, cidr);
-            if (source.isV6() == cidr.isV6()) {
+            if (source.hasFamilyOf(cidr)) {
                 routes.add(Route.path(cidr, device, source));
             }
         }
@@ -372,7 +372,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                         .filter(cluster -> cluster.contains(remote))
                         .map(Cidr::base);
         return Stream.concat(here.payload().podCidrs().stream().map(Cidr::gateway), clusters)
-                .filter(address -> address.isV6() == remote.isV6())
+                .filter(remote::hasFamilyOf)
                 .findFirst()
                 .orElse(here.payload().fabricAddress());
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
@@ -32,8 +33,8 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
             new UnderlayPrefixesAndRoutes(new TreeSet<>(), new TreeMap<>());
 
     public UnderlayPrefixesAndRoutes {
-        prefixes = Collections.unmodifiableSortedSet(new TreeSet<>(prefixes));
-        routers = Collections.unmodifiableSortedMap(new TreeMap<>(routers));
+        prefixes = Immutable.sortedSet(prefixes);
+        routers = Immutable.sortedMap(routers);
     }
 
     /** The next hop of a route on the host. */
@@ -64,7 +65,7 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
         connectorsByPrefix.forEach((to, connectors) ->
                 connectors.stream()
                         .filter(connector ->
-                                connector.isV6() == to.isV6() && hops.containsKey(connector))
+                                connector.hasFamilyOf(to) && hops.containsKey(connector))
                         .findFirst()
                         .ifPresent(connector -> {
                             var route = Route.edge(to, hops.get(connector));
@@ -81,7 +82,7 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
     }
 
     private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
-        var source = gateways.stream().filter(own -> own.isV6() == to.isV6()).findFirst();
+        var source = gateways.stream().filter(to::hasFamilyOf).findFirst();
         for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
             var router = routers.get(Cidr.of(to, length));
             if (router != null) {
@@ -161,6 +162,6 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
                                 plan.resources(FilterResource.CommunityCidr.class).stream()
                                         .map(FilterResource.CommunityCidr::cidr))
                         .anyMatch(to ->
-                                to.overlaps(prefix) && remote.stream().anyMatch(to::overlaps));
+                                to.overlaps(prefix) && to.overlapsAny(remote));
     }
 }

@@ -189,7 +189,7 @@ public record UplinkChoice(
                 .forEach(to ->
                         selected.stream()
                                 .filter(managed::contains)
-                                .filter(uplink -> uplink.address().isV6() == to.isV6())
+                                .filter(uplink -> uplink.address().hasFamilyOf(to))
                                 .forEach(uplink ->
                                         put(
                                                 Route.uplink(

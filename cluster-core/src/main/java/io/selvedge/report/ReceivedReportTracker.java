@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -45,7 +46,7 @@ public record ReceivedReportTracker(
             new ReceivedReportTracker(0, 0, new TreeMap<>(), false);
 
     public ReceivedReportTracker {
-        upTo = Collections.unmodifiableSortedMap(new TreeMap<>(upTo));
+        upTo = Immutable.sortedMap(upTo);
     }
 
     /** A report with its first sequence number. A gap report covers several numbers. */

@@ -71,7 +71,7 @@ public final class DatagramListener {
                 LOG.atDebug().log("failed to receive a datagram: {}", failure.getMessage());
                 LockSupport.parkNanos(RETRY_DELAY_NANOS);
             } catch (RuntimeException | Error unexpected) {
-                LOG.atError().setCause(unexpected).log("failed to handle a datagram");
+                LOG.error("failed to handle a datagram", unexpected);
             }
         }
     }

@@ -193,7 +193,7 @@ public final class LineServer implements AutoCloseable {
         try (client) {
             handle(client);
         } catch (IOException disconnected) {
-            LOG.atDebug().setCause(disconnected).log("client disconnected or timed out");
+            LOG.debug("client disconnected or timed out", disconnected);
         } catch (RuntimeException | Error failure) {
             LOG.atError()
                     .setCause(failure)
@@ -289,9 +289,7 @@ public final class LineServer implements AutoCloseable {
                 Files.deleteIfExists(path);
             }
         } catch (IOException failure) {
-            LOG.atDebug()
-                    .setCause(failure)
-                    .log("failed to clean up the socket; the next server will replace it");
+            LOG.debug("failed to clean up the socket; the next server will replace it", failure);
         }
     }
 }

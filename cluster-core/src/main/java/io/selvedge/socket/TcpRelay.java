@@ -64,7 +64,7 @@ public final class TcpRelay implements AutoCloseable {
                     Thread.ofVirtual().name("tcp-relay-in").start(() -> serve(client));
                 }
             } catch (IOException failed) {
-                LOG.atDebug().setCause(failed).log("failed to accept a connection");
+                LOG.debug("failed to accept a connection", failed);
                 LockSupport.parkNanos(RETRY_DELAY.toNanos());
             }
         }

@@ -72,7 +72,7 @@ public final class GossipCodec {
                         throw new MalformedRecordException("gossip", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("gossip", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("gossip", notProtobuf);
         }
     }
 
@@ -96,8 +96,7 @@ public final class GossipCodec {
                             "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
                     ProtobufFieldConverter.bytes(proto.getBody()));
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException(
-                    "datagram", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("datagram", notProtobuf);
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.wire;
+import com.google.protobuf.InvalidProtocolBufferException;
 
 /** Thrown when received bytes are not a valid record or message. Identifies the invalid field. */
 public final class MalformedRecordException extends Exception {
@@ -11,6 +12,11 @@ public final class MalformedRecordException extends Exception {
     public MalformedRecordException(String field, String problem) {
         super(field + ": " + problem);
         this.field = field;
+    }
+
+    /** Creates an exception for a field that is not a valid Protobuf message. */
+    MalformedRecordException(String field, InvalidProtocolBufferException notProtobuf) {
+        this(field, String.valueOf(notProtobuf.getMessage()));
     }
 
     /** Returns the path of the invalid field, for example {@code endpoint.port}. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import io.selvedge.model.Texts;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.ActiveConnectors;
@@ -267,7 +268,7 @@ final class PayloadCodec {
     private static NodeGrantProto grant(Payload.NodeGrant grant) {
         return NodeGrantProto.newBuilder()
                 .setName(grant.name())
-                .addAllRoles(grant.roles().stream().map(Role::toString).toList())
+                .addAllRoles(Texts.of(grant.roles()))
                 .setSite(grant.site())
                 .setZone(grant.zone())
                 .setRegion(grant.region())
@@ -275,7 +276,7 @@ final class PayloadCodec {
                 .addAllPodCidrs(ProtobufFieldConverter.cidrs(grant.podCidrs()))
                 .addAllPublicAddresses(ProtobufFieldConverter.addresses(grant.publicAddresses()))
                 .addAllCommunities(grant.communities())
-                .addAllBackbone(grant.backbone().stream().map(Subject::toString).toList())
+                .addAllBackbone(Texts.of(grant.backbone()))
                 .setRecordKey(ProtobufFieldConverter.string(grant.recordKey().bytes()))
                 .setIkeKey(ProtobufFieldConverter.string(grant.ikeKey().spki()))
                 .setPublicPort(grant.publicPort())
@@ -334,7 +335,7 @@ final class PayloadCodec {
     private static CommunityProto community(Payload.Community community) {
         return CommunityProto.newBuilder()
                 .setName(community.name())
-                .addAllMembers(community.members().stream().map(Subject::toString).toList())
+                .addAllMembers(Texts.of(community.members()))
                 .build();
     }
 
@@ -384,7 +385,7 @@ final class PayloadCodec {
     private static ActiveConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
         return ActiveConnectorsProto.newBuilder()
                 .addAllConnectors(
-                        activeConnectors.connectors().stream().map(Subject::toString).toList())
+                        Texts.of(activeConnectors.connectors()))
                 .build();
     }
 

@@ -57,8 +57,7 @@ public final class PolicyRecordCodec {
         try {
             proto = PolicyContentProto.parseFrom(content);
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException(
-                    "bucket.data", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("bucket.data", notProtobuf);
         }
         var policies = new HashMap<String, NetworkPolicy>();
         for (var each : proto.getPoliciesList()) {

@@ -89,7 +89,7 @@ public final class RecordCodec {
                     ProtobufFieldConverter.bytes(signed.getBody()),
                     signature);
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("record", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("record", notProtobuf);
         }
     }
 
@@ -103,7 +103,7 @@ public final class RecordCodec {
         try {
             return PayloadCodec.decode(type, payload.toArray());
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("payload", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("payload", notProtobuf);
         }
     }
 
@@ -117,7 +117,7 @@ public final class RecordCodec {
             return PayloadCodec.decode(
                     type, RecordBodyProto.parseFrom(body.toArray()).getPayload().toByteArray());
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("payload", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("payload", notProtobuf);
         }
     }
 

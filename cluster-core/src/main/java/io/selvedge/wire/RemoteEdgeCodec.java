@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
@@ -52,7 +53,7 @@ final class RemoteEdgeCodec {
 
     static RemoteEdgeTunnelsProto tunnels(RemoteEdgeTunnels tunnels) {
         return RemoteEdgeTunnelsProto.newBuilder()
-                .addAllDirect(tunnels.direct().stream().map(Subject::toString).toList())
+                .addAllDirect(Texts.of(tunnels.direct()))
                 .build();
     }
 

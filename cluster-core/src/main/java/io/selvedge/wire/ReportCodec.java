@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import io.selvedge.model.Texts;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HealthChange;
@@ -57,8 +58,7 @@ public final class ReportCodec {
                     hlc("reported.hlc", proto.getHlc()),
                     report(proto, bytes));
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException(
-                    "reported", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("reported", notProtobuf);
         }
     }
 
@@ -87,7 +87,7 @@ public final class ReportCodec {
                     proto.setInventory(
                             InventoryProto.newBuilder()
                                     .setAfter(after == null ? "" : after.toString())
-                                    .addAllPeers(peers.stream().map(Subject::toString).toList())
+                                    .addAllPeers(Texts.of(peers))
                                     .setOpen(open));
             case Report.RecordRejected(var from, int times, var cause) ->
                     proto.setRecordRejected(

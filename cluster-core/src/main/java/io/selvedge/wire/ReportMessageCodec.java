@@ -41,7 +41,7 @@ public final class ReportMessageCodec {
                         throw new MalformedRecordException("report", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("report", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("report", notProtobuf);
         }
     }
 

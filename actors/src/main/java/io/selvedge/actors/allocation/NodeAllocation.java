@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.allocation;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
@@ -13,6 +14,6 @@ import java.util.TreeSet;
  */
 public record NodeAllocation(IpAddress fabricAddress, SortedSet<Cidr> podCidrs) {
     public NodeAllocation {
-        podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+        podCidrs = Immutable.sortedSet(podCidrs);
     }
 }

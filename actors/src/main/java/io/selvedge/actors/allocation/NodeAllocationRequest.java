@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.allocation;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -24,6 +25,6 @@ public record NodeAllocationRequest(
         SortedSet<Cidr> podCidrs,
         @Nullable NodeKeys keys) {
     public NodeAllocationRequest {
-        podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+        podCidrs = Immutable.sortedSet(podCidrs);
     }
 }

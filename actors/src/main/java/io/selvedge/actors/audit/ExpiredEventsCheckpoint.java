@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.HybridTimestamp;
 import java.time.Instant;
 import java.util.Collections;
@@ -34,7 +35,7 @@ record ExpiredEventsCheckpoint(
     record FactValue(long begins, @Nullable AuditFact fact) {}
 
     ExpiredEventsCheckpoint {
-        parts = Collections.unmodifiableSortedMap(new TreeMap<>(parts));
+        parts = Immutable.sortedMap(parts);
     }
 
     HybridTimestamp happened() {

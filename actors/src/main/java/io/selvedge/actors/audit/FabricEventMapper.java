@@ -4,6 +4,7 @@ package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.model.Intent.FabricIntent;
@@ -44,7 +45,7 @@ final class FabricEventMapper {
                             "node %s was allocated pod CIDR %s from a pod pool"
                                     .formatted(uid, cidr));
             case FabricEvent.PodCidrsClaimed(var uid, var version, var cidrs) ->
-                    summarize("node %s claimed pod CIDRs %s".formatted(uid, texts(cidrs)))
+                    summarize("node %s claimed pod CIDRs %s".formatted(uid, Texts.of(cidrs)))
                             .causedByIntent(version, "declared in a manifest");
             case FabricEvent.KeysRegistered(var uid, _) ->
                     summarize("keys of node " + uid + " registered");
@@ -60,12 +61,9 @@ final class FabricEventMapper {
     private static AuditFact.DeclaredFabricSettings fact(FabricIntent fabric) {
         return new AuditFact.DeclaredFabricSettings(
                 fabric.cluster(),
-                texts(fabric.clusterCidrs()),
-                texts(fabric.serviceCidrs()),
+                Texts.of(fabric.clusterCidrs()),
+                Texts.of(fabric.serviceCidrs()),
                 List.copyOf(fabric.connectors().keySet()));
     }
 
-    static List<String> texts(Collection<?> values) {
-        return values.stream().map(Object::toString).toList();
-    }
 }

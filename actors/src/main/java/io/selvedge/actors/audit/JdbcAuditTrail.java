@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -30,9 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcAuditTrail implements AuditTrail {
     private static final String BOOKKEEPING_EVENTS =
-            Query.BOOKKEEPING_EVENTS.stream()
-                    .map("'%s'"::formatted)
-                    .collect(Collectors.joining(", "));
+            Texts.join(", ", Query.BOOKKEEPING_EVENTS, "'%s'"::formatted);
 
     private final DataSource database;
 
@@ -223,9 +222,7 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     private static String values(List<Long> nodes) {
-        return nodes.stream()
-                .map("(CAST(%d AS BIGINT))"::formatted)
-                .collect(Collectors.joining(", "));
+        return Texts.join(", ", nodes, "(CAST(%d AS BIGINT))"::formatted);
     }
 
     private static TimestampedFact datedFact(ResultSet row) throws SQLException {

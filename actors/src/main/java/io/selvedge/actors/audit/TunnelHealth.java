@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.model.EnumNames;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Locale;
 
@@ -32,6 +33,6 @@ public enum TunnelHealth {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(this);
     }
 }

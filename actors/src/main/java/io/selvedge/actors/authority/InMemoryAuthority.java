@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
@@ -165,7 +166,7 @@ public final class InMemoryAuthority {
      * call.
      */
     public SortedSet<Problem> problems() {
-        var drained = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
+        var drained = Immutable.sortedSet(problems);
         problems.clear();
         return drained;
     }

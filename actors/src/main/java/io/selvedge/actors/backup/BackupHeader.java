@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.backup;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import java.util.Collections;
@@ -29,6 +30,6 @@ public record BackupHeader(
         SortedMap<String, String> clusterSet) {
 
     public BackupHeader {
-        clusterSet = Collections.unmodifiableSortedMap(new TreeMap<>(clusterSet));
+        clusterSet = Immutable.sortedMap(clusterSet);
     }
 }

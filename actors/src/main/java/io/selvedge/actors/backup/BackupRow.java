@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.backup;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -43,7 +44,7 @@ public sealed interface BackupRow {
             @Nullable SerializedPayload meta)
             implements BackupRow {
         public Event {
-            tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
+            tags = Immutable.sortedSet(tags);
         }
     }
 

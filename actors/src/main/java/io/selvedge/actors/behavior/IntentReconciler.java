@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.IntentCommandRouter;
@@ -94,7 +95,7 @@ public final class IntentReconciler {
         public DesiredState {
             keys = PersistentSortedMap.copyOf(keys);
             revoked = PersistentSortedSet.copyOf(revoked);
-            localRoutes = Collections.unmodifiableSortedSet(new TreeSet<>(localRoutes));
+            localRoutes = Immutable.sortedSet(localRoutes);
         }
 
         /** Creates a desired state in which no node's keys are revoked. */

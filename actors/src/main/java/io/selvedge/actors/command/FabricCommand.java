@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.entity.EntityCommand;
@@ -58,10 +59,10 @@ public sealed interface FabricCommand extends EntityCommand {
             Bytes randomBytes)
             implements FabricCommand {
         public ApplyIntent {
-            addedNodes = Collections.unmodifiableSortedMap(new TreeMap<>(addedNodes));
-            removedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(removedNodes));
-            resources = Collections.unmodifiableSortedSet(new TreeSet<>(resources));
-            routedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(routedCidrs));
+            addedNodes = Immutable.sortedMap(addedNodes);
+            removedNodes = Immutable.sortedSet(removedNodes);
+            resources = Immutable.sortedSet(resources);
+            routedCidrs = Immutable.sortedSet(routedCidrs);
         }
 
         /** Describes the command without its random bytes, which must not appear in logs. */
@@ -81,7 +82,7 @@ public sealed interface FabricCommand extends EntityCommand {
     record PruneRemovedServices(IntentVersion version, SortedSet<EntityId> entities)
             implements FabricCommand {
         public PruneRemovedServices {
-            entities = Collections.unmodifiableSortedSet(new TreeSet<>(entities));
+            entities = Immutable.sortedSet(entities);
         }
     }
 

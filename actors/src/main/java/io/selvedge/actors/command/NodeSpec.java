@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
+import io.selvedge.model.Immutable;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Intent.NodeIntent;
@@ -27,8 +28,8 @@ public record NodeSpec(
         SortedSet<String> communities,
         SortedSet<Subject> backbone) {
     public NodeSpec {
-        communities = Collections.unmodifiableSortedSet(new TreeSet<>(communities));
-        backbone = Collections.unmodifiableSortedSet(new TreeSet<>(backbone));
+        communities = Immutable.sortedSet(communities);
+        backbone = Immutable.sortedSet(backbone);
     }
 
     @JsonIgnore

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
@@ -72,7 +73,7 @@ public sealed interface FabricEvent {
     record PodCidrsClaimed(String uid, IntentVersion intentVersion, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
         public PodCidrsClaimed {
-            podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
+            podCidrs = Immutable.sortedSet(podCidrs);
         }
     }
 

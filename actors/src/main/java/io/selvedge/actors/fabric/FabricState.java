@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublishedRecordVersions;
@@ -71,7 +72,7 @@ public sealed interface FabricState {
         }
 
         Initialized without(List<EntityId> entities) {
-            var rest = resources.minusAll(entities.stream().map(EntityId::toString).toList());
+            var rest = resources.minusAll(Texts.of(entities));
             return new Initialized(
                     cluster, revision, digest, intent, members, rest, allocations, published);
         }

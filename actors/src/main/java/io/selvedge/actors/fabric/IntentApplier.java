@@ -69,7 +69,7 @@ final class IntentApplier {
     private boolean create(EntityDecisionBuilder<FabricEvent, FabricState> builder) {
         var requested = command.fabric().fabricCidr();
         if (requested != null) {
-            if (overlapsAny(requested, otherCidrs())) {
+            if (requested.overlapsAny(otherCidrs())) {
                 builder.warn(
                         Problem.error(
                                 "spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR or pod pool"
@@ -84,7 +84,7 @@ final class IntentApplier {
         taken.addAll(command.routedCidrs());
         var free =
                 FabricPrefixCandidates.all().stream()
-                        .filter(prefix -> !overlapsAny(prefix, taken))
+                        .filter(prefix -> !prefix.overlapsAny(taken))
                         .toList();
         if (free.isEmpty()) {
             builder.warn(
@@ -121,7 +121,7 @@ final class IntentApplier {
                             .formatted(requestedCidr, prefix),
                     "restore the original value, or start a new authority with a new state directory");
         }
-        if (overlapsAny(prefix, otherCidrs())) {
+        if (prefix.overlapsAny(otherCidrs())) {
             return Problem.error(
                     "a cluster CIDR, service CIDR or pod pool overlaps the fabric CIDR %s"
                             .formatted(prefix),
@@ -214,7 +214,4 @@ final class IntentApplier {
                 Bytes.of((command.randomBytes().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
     }
 
-    private static boolean overlapsAny(Cidr cidr, Collection<Cidr> others) {
-        return others.stream().anyMatch(cidr::overlaps);
-    }
 }

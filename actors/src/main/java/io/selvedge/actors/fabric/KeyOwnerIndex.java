@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
@@ -19,14 +20,14 @@ import java.util.TreeSet;
  */
 public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements QueryResult {
     public KeyOwnerIndex {
-        uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
+        uids = Immutable.sortedMap(uids);
     }
 
     /** A query for the nodes that own the given record keys. */
     public record OwnerQuery(SortedSet<RecordPublicKey> keys)
             implements EntityQuery<KeyOwnerIndex> {
         public OwnerQuery {
-            keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
+            keys = Immutable.sortedSet(keys);
         }
 
         @Override

@@ -175,7 +175,7 @@ final class NodeAllocator {
     private SortedSet<Cidr> fromManifest() {
         var own = allocations.podsOf(uid, true);
         var requested = Cidr.widest(claim.podCidrs());
-        requested.removeIf(cidr -> own.stream().anyMatch(given -> given.contains(cidr)));
+        requested.removeIf(cidr -> cidr.isWithin(own));
         if (!requested.equals(allocations.podsOf(uid, false))) {
             events.add(new PodCidrsClaimed(uid, version, requested));
         }

@@ -43,11 +43,8 @@ final class BackupExportSocket {
         try {
             return LineServer.open(path(file), (header, out) -> serveBackup(reads, header, out));
         } catch (IOException | UnsupportedOperationException failed) {
-            LOG.atWarn()
-                    .setCause(failed)
-                    .log(
-                            "failed to open the journal's export socket; backups are not possible"
-                                    + " while this node is running");
+            LOG.warn("failed to open the journal's export socket; backups are not possible"
+                                    + " while this node is running", failed);
             return null;
         }
     }
@@ -84,7 +81,7 @@ final class BackupExportSocket {
             JournalBackups.write(connection, JournalDataSource.Dialect.H2, writer);
             writer.finish();
         } catch (IOException | SQLException failed) {
-            LOG.atWarn().setCause(failed).log("failed to complete a journal backup");
+            LOG.warn("failed to complete a journal backup", failed);
         }
     }
 }

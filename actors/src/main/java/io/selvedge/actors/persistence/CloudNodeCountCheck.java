@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
+import io.selvedge.model.Immutable;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -18,7 +19,7 @@ import java.util.TreeSet;
  */
 public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> cloudNodes) {
     public CloudNodeCountCheck {
-        cloudNodes = Collections.unmodifiableSortedSet(new TreeSet<>(cloudNodes));
+        cloudNodes = Immutable.sortedSet(cloudNodes);
         if (!cloudNodes.contains(node)) {
             throw new IllegalArgumentException(
                     "node " + node + " is not one of the cloud nodes " + cloudNodes);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.policy;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
 public record PolicyDigests(long revision, int size, SortedMap<String, Bytes> digests)
         implements QueryResult {
     public PolicyDigests {
-        digests = Collections.unmodifiableSortedMap(new TreeMap<>(digests));
+        digests = Immutable.sortedMap(digests);
     }
 
     /**

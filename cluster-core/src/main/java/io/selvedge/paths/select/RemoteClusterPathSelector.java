@@ -378,7 +378,7 @@ public final class RemoteClusterPathSelector {
                 for (var prefix : cluster.prefixes()) {
                     var source =
                             plan.clusterPaths().sources().stream()
-                                    .filter(each -> each.isV6() == prefix.isV6())
+                                    .filter(prefix::hasFamilyOf)
                                     .findFirst();
                     add(
                             IpResource.Route.overlay(

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Texts;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PodIdentity.NamedPort;
 import io.selvedge.model.TransportProtocol;
@@ -94,10 +96,7 @@ public record EquivalentPortRange(@Nullable TransportProtocol protocol, int firs
                                     span.protocol, merged.removeLast().first, span.last)
                             : span);
         }
-        return merged.stream()
-                        .limit(MAX_LISTED)
-                        .map(EquivalentPortRange::toString)
-                        .collect(Collectors.joining(", "))
+        return Texts.first(merged, MAX_LISTED)
                 + (merged.size() > MAX_LISTED
                         ? " and %d more ranges".formatted(merged.size() - MAX_LISTED)
                         : "");
@@ -109,6 +108,6 @@ public record EquivalentPortRange(@Nullable TransportProtocol protocol, int firs
                 ? "other protocols"
                 : (first == last ? "" + first : first + "-" + last)
                         + "/"
-                        + protocol.name().toLowerCase(Locale.ROOT);
+                        + EnumNames.lower(protocol);
     }
 }

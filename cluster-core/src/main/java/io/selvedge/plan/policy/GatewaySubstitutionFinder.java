@@ -119,7 +119,7 @@ public final class GatewaySubstitutionFinder {
         return pod.node() != null
                 && address != null
                 && !pod.attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
-                && clusterCidrs.stream().noneMatch(cidr -> cidr.contains(address));
+                && !address.isWithin(clusterCidrs);
     }
 
     /** Returns the addresses that the node assigns to itself only for its DNS server. */
@@ -129,7 +129,7 @@ public final class GatewaySubstitutionFinder {
                 .filter(each ->
                         !each.equals(plan.ownAddress())
                                 && !ClusterSetAdmission.CONTROL_RANGE.contains(each))
-                .filter(each -> clusterCidrs.stream().noneMatch(cidr -> cidr.contains(each)))
+                .filter(each -> !each.isWithin(clusterCidrs))
                 .toList();
     }
 

@@ -222,7 +222,7 @@ public final class PodByAddressResolver {
         BiConsumer<PolicyPodAttributes, List<IpAddress>> claim =
                 (pod, addresses) -> {
                     for (var address : addresses) {
-                        if (node.cidrs().stream().anyMatch(cidr -> cidr.contains(address))) {
+                        if (address.isWithin(node.cidrs())) {
                             claim(nodeClaims, address, pod, add);
                             touched.add(address);
                         }

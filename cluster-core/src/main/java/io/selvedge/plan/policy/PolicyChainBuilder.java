@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Action;
@@ -362,7 +363,7 @@ final class PolicyChainBuilder {
         var overlapping = except.stream().filter(cidr::overlaps).toList();
         if (overlapping.isEmpty()) {
             result.add(cidr);
-        } else if (overlapping.stream().noneMatch(each -> each.contains(cidr))) {
+        } else if (!cidr.isWithin(overlapping)) {
             subtract(cidr.block(cidr.length() + 1, 0), overlapping, result);
             subtract(cidr.block(cidr.length() + 1, 1), overlapping, result);
         }
@@ -382,7 +383,7 @@ final class PolicyChainBuilder {
         var name =
                 PolicySetDefinition.uniqueName(
                         direction == Direction.INGRESS ? "ingress" : "egress",
-                        rules.stream().map(ChainRule::toString).toList());
+                        Texts.of(rules));
         if (!chains.containsKey(name)) {
             define(new Chain(name, rules));
         }

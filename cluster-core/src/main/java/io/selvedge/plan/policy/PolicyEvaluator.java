@@ -179,8 +179,7 @@ public final class PolicyEvaluator {
                             address == null
                                     ? cidr.length() == 0 && except.isEmpty()
                                     : cidr.contains(address)
-                                            && except.stream()
-                                                    .noneMatch(each -> each.contains(address)));
+                                            && !address.isWithin(except));
             case Peer.UnsupportedPeer _ -> TriStateMatch.NO;
         };
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Digests;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy.Port;
@@ -54,7 +55,7 @@ sealed interface PolicySetDefinition {
                     uniqueName(
                             localOnly ? "localports" : "ports",
                             List.of(port.name(), String.valueOf(port.protocol())));
-            case PolicyIndependentSet fixed -> fixed.name().toLowerCase(Locale.ROOT);
+            case PolicyIndependentSet fixed -> EnumNames.lower(fixed);
         };
     }
 

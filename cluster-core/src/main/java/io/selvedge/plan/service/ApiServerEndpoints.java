@@ -46,7 +46,7 @@ record ApiServerEndpoints(
         var relayed = settings.payload().cloud().apiServers().keySet();
         var all = new ArrayList<EndpointCandidate>();
         for (var address : spec.clusterIps()) {
-            if (relayed.stream().anyMatch(server -> server.isV6() == address.isV6())) {
+            if (relayed.stream().anyMatch(address::hasFamilyOf)) {
                 all.addAll(relays(address, spec.ports().first(), locality));
             }
         }
@@ -92,7 +92,7 @@ record ApiServerEndpoints(
 
     private static boolean isPrivateUnderlay(
             EndpointCandidate server, EndpointReachabilityView locality) {
-        return PRIVATE.stream().anyMatch(range -> range.contains(server.address()))
+        return server.address().isWithin(PRIVATE)
                 && locality.route(server.pod().node(), server.address()).reach()
                         == Reachability.UNDERLAY;
     }

@@ -84,7 +84,7 @@ public record DnsFallbackPlan(
         var redirects = new ArrayList<Redirect>();
         for (var address :
                 Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
-            var server = servers.stream().filter(each -> each.isV6() == address.isV6()).findFirst();
+            var server = servers.stream().filter(address::hasFamilyOf).findFirst();
             var gateway = Cidr.gatewayFor(address, own.podCidrs());
             if (server.isPresent() && gateway.isPresent()) {
                 redirects.add(new Redirect(address, server.get(), gateway.get()));

@@ -182,7 +182,7 @@ public final class EndpointReachabilityView {
 
     private static boolean isAllowed(Set<Cidr> pods, Cidr to, Plan plan) {
         return pods.stream()
-                .filter(from -> from.isV6() == to.isV6())
+                .filter(to::hasFamilyOf)
                 .map(from -> new FilterResource.AllowedCidrPair(from, to).key())
                 .anyMatch(plan.filter()::containsKey);
     }

@@ -404,7 +404,7 @@ public final class LocalPodReporter {
                     sameName.stream()
                             .filter(each ->
                                     each.address() == null
-                                            || each.address().isV6() == address.isV6())
+                                            || each.address().hasFamilyOf(address))
                             .toList();
             var api =
                     sameFamily.stream()
@@ -486,7 +486,7 @@ public final class LocalPodReporter {
         }
 
         private boolean isOwn(IpAddress address) {
-            return pods.stream().anyMatch(own -> own.contains(address));
+            return address.isWithin(pods);
         }
 
         private boolean isHostNetwork(ServiceSpec.Pod pod) {

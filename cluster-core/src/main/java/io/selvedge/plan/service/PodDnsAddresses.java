@@ -81,7 +81,7 @@ public record PodDnsAddresses(
                 candidates
                         .filter(each ->
                                 redirected
-                                        && servers.stream().anyMatch(to -> to.isV6() == each.isV6())
+                                        && servers.stream().anyMatch(each::hasFamilyOf)
                                         && Cidr.gatewayFor(each, pods).isPresent())
                         .toList());
     }
@@ -91,14 +91,14 @@ public record PodDnsAddresses(
         return servers.contains(address)
                 ? address
                 : servers.stream()
-                        .filter(each -> each.isV6() == address.isV6())
+                        .filter(address::hasFamilyOf)
                         .findFirst()
                         .orElseThrow();
     }
 
     /** Returns the pod CIDRs of the address's IP family. */
     public List<Cidr> podsFor(IpAddress address) {
-        return pods.stream().filter(each -> each.isV6() == address.isV6()).toList();
+        return pods.stream().filter(address::hasFamilyOf).toList();
     }
 
     /**

@@ -114,14 +114,13 @@ final class ReachableRemoteEndpoints {
                         ? EndpointReachabilityView.Reachability.TUNNEL
                         : EndpointReachabilityView.Reachability.NONE,
                 address,
-                direct.stream().anyMatch(prefix -> prefix.contains(address))
+                address.isWithin(direct)
                         ? DampedPeerState.STABLE
                         : imports.reaches(cluster) ? connectorLink : DOWN);
     }
 
     private boolean isAllowed(String cluster, IpAddress address) {
-        return allowed.getOrDefault(cluster, List.of()).stream()
-                .anyMatch(prefix -> prefix.contains(address));
+        return address.isWithin(allowed.getOrDefault(cluster, List.of()));
     }
 
     private List<Cidr> allowedPrefixes(TrustedMemberCluster remote) {
@@ -129,7 +128,7 @@ final class ReachableRemoteEndpoints {
         communities.forEach((community, own) ->
                 remote.podCidrs(community).stream()
                         .filter(prefix ->
-                                own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
+                                own.stream().anyMatch(prefix::hasFamilyOf))
                         .forEach(prefixes::add));
         return prefixes;
     }

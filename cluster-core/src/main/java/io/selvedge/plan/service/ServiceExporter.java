@@ -228,7 +228,7 @@ public final class ServiceExporter {
                     && serves
                     && !each.isGone()
                     && link != DampedPeerState.State.DOWN
-                    && shared.stream().anyMatch(prefix -> prefix.contains(address))
+                    && address.isWithin(shared)
                     && (node == null
                             || !unconfirmed.contains(node)
                             || exportedBefore == null

@@ -87,7 +87,7 @@ public final class ServicePlanner {
             var externals =
                     spec.exposure().addresses().stream()
                             .filter(each ->
-                                    each.isV6() == address.isV6() && !locality.isReserved(each))
+                                    each.hasFamilyOf(address) && !locality.isReserved(each))
                             .toList();
             var selectors = new HashMap<SelectionInputs, EndpointSelector>();
             for (var port : spec.ports()) {
@@ -308,7 +308,7 @@ public final class ServicePlanner {
                         || !exposure.loadBalancerIps().contains(entry.address())
                 ? null
                 : exposure.sourceRanges().stream()
-                        .filter(range -> range.isV6() == entry.address().isV6())
+                        .filter(range -> range.hasFamilyOf(entry.address()))
                         .toList();
     }
 

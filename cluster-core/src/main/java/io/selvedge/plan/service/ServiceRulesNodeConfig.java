@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
@@ -64,9 +65,9 @@ public record ServiceRulesNodeConfig(
 
     public ServiceRulesNodeConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
-        pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
-        tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
-        reservedPorts = Collections.unmodifiableSortedSet(new TreeSet<>(reservedPorts));
+        pods = Immutable.sortedSet(pods);
+        tunnels = Immutable.sortedSet(tunnels);
+        reservedPorts = Immutable.sortedSet(reservedPorts);
         ownCluster = Collections.unmodifiableSortedSet(Cidr.merged(ownCluster));
     }
 

@@ -124,7 +124,7 @@ final class ExportedEdgePublisher {
         for (var record : stored.matching(scope, entry -> entry.writer().equals(key))) {
             var subject = record.header().subject();
             if (record.header().type().equals(RecordType.EXPORTED_EDGE)
-                    && record.decode().map(DecodedRecord::payload).orElse(null)
+                    && record.decodePayload()
                             instanceof ExportedEdge edge) {
                 edges.put(subject, edge);
             }

@@ -46,7 +46,7 @@ final class LanAnnouncementCodec {
         boolean complete = false;
         for (var record : ownScope) {
             var subject = record.header().subject();
-            switch (record.decode().map(DecodedRecord::payload).orElse(null)) {
+            switch (record.decodePayload()) {
                 case NodeGrant payload -> {
                     var trusted = view.grant(subject);
                     if (!granted && trusted != null && trusted.payload().equals(payload)) {

@@ -52,7 +52,7 @@ final class LocalRecordProducer {
         var addresses =
                 underlay.stream()
                         .filter(IpAddress::isRoutable)
-                        .filter(a -> overlay.stream().noneMatch(cidr -> cidr.contains(a)))
+                        .filter(a -> !a.isWithin(overlay))
                         .sorted()
                         .distinct()
                         .limit(Endpoint.MAX_ADDRESSES)

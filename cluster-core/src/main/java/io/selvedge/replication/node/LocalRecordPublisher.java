@@ -77,7 +77,7 @@ final class LocalRecordPublisher {
         var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
         var records = stored.records(slot);
         return records.size() == 1
-                ? records.getFirst().decode().map(DecodedRecord::payload).orElse(null)
+                ? records.getFirst().decodePayload()
                 : null;
     }
 

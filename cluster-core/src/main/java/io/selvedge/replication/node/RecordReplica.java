@@ -237,7 +237,7 @@ public final class RecordReplica {
 
     private static boolean isAboutEdges(SignedRecord record) {
         return record.scope() instanceof Scope.OfCommunity
-                || (record.decode().map(DecodedRecord::payload).orElse(null)
+                || (record.decodePayload()
                                 instanceof NodeGrant grant
                         && grant.isEdge());
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.replication.gossip.RejectionReason;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -18,6 +19,6 @@ final class RejectionCounts {
 
     /** Returns a copy of the counts. Reasons that never occurred are omitted. */
     SortedMap<RejectionReason, Long> all() {
-        return Collections.unmodifiableSortedMap(new TreeMap<>(counts));
+        return Immutable.sortedMap(counts);
     }
 }

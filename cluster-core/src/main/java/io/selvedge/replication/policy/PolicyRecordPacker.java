@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.policy;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
@@ -70,7 +71,7 @@ public final class PolicyRecordPacker {
         dirty.forEach(this::encode);
         return new PackedSnapshot(
                 new PolicySnapshotIndex(intent.enabled(), intent.listsAllPods(), 0, entries),
-                Collections.unmodifiableSortedMap(new TreeMap<>(buckets)));
+                Immutable.sortedMap(buckets));
     }
 
     /**

@@ -210,7 +210,7 @@ public final class TrustedPolicyReader {
     /** Returns the payload of a slot, or null if it is empty, malformed or in conflict. */
     static @Nullable Payload payload(List<SignedRecord> slot) {
         return slot.size() == 1
-                ? slot.getFirst().decode().map(DecodedRecord::payload).orElse(null)
+                ? slot.getFirst().decodePayload()
                 : null;
     }
 }

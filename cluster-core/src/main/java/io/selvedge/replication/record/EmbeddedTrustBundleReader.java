@@ -26,7 +26,7 @@ public final class EmbeddedTrustBundleReader {
     /** Returns false if the record is a profile with an invalid embedded record. */
     static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
         if (!record.header().type().equals(RecordType.CLUSTER_PROFILE)
-                || !(record.decode().map(DecodedRecord::payload).orElse(null)
+                || !(record.decodePayload()
                         instanceof MemberClusterProfile profile)) {
             return true;
         }

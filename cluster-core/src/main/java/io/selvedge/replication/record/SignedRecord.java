@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
+import io.selvedge.model.Payload;
+import org.jspecify.annotations.Nullable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordSlot;
@@ -100,6 +102,11 @@ public final class SignedRecord {
         } catch (MalformedRecordException malformed) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the payload, or null if {@link #decode} returns empty. */
+    public @Nullable Payload decodePayload() {
+        return decode().map(DecodedRecord::payload).orElse(null);
     }
 
     @Override

@@ -109,7 +109,7 @@ public final class ExportLimitCheck {
         for (var pod : spec.pods()) {
             var address = pod.address();
             var hostname = pod.attributes().hostname();
-            if (address == null || permitted.stream().noneMatch(cidr -> cidr.contains(address))) {
+            if (address == null || !address.isWithin(permitted)) {
                 return "endpoint %s of Service %s is outside the pod CIDRs of cluster %s"
                         .formatted(address, spec.id(), admission.name());
             }

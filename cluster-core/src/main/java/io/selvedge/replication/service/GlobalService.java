@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -230,10 +231,8 @@ public record GlobalService(List<Exporter> exporters) {
                                         .filter(each -> !property.apply(each).equals(expected)))
                         .toList();
         var differences =
-                listed.stream()
-                        .map(each ->
-                                "cluster %s has %s".formatted(each.cluster(), property.apply(each)))
-                        .collect(Collectors.joining(", "));
+                Texts.join(", ", listed, each ->
+                                "cluster %s has %s".formatted(each.cluster(), property.apply(each)));
         return listed.size() == 1
                 ? Optional.empty()
                 : Optional.of(

@@ -243,7 +243,7 @@ public final class ImportedServices {
     }
 
     private static boolean isWithin(@Nullable IpAddress address, List<Cidr> prefixes) {
-        return address != null && prefixes.stream().anyMatch(prefix -> prefix.contains(address));
+        return address != null && address.isWithin(prefixes);
     }
 
     /**

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
+import io.selvedge.model.Immutable;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -21,8 +22,8 @@ public record TrustedExports(
     public static final TrustedExports NONE = new TrustedExports(new TreeMap<>(), new TreeMap<>());
 
     public TrustedExports {
-        copies = Collections.unmodifiableSortedMap(new TreeMap<>(copies));
-        problems = Collections.unmodifiableSortedMap(new TreeMap<>(problems));
+        copies = Immutable.sortedMap(copies);
+        problems = Immutable.sortedMap(problems);
     }
 
     /** Returns the non-empty copies of one cluster's exports, by connector name. */

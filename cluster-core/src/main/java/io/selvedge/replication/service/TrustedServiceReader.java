@@ -100,7 +100,7 @@ public final class TrustedServiceReader {
                 if (slot.size() == 1
                         && part != null
                         && record.scope().equals(Scope.OfService.of(part))
-                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                        && record.decodePayload()
                                 instanceof ServiceSpec spec
                         && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
                     change.put(part, spec, record.version());

@@ -343,7 +343,7 @@ final class ClusterSetReader {
                 .forEach((member, cidrs) -> {
                     var permitted = new TreeSet<>(cidrs);
                     permitted.removeIf(
-                            cidr -> ranges.stream().noneMatch(range -> range.contains(cidr)));
+                            cidr -> !cidr.isWithin(ranges));
                     while (permitted.size() > MemberClusterProfile.maxPrefixes(member)) {
                         permitted.removeLast();
                     }

@@ -283,7 +283,7 @@ final class GrantIndex {
         return a.fabricAddress().equals(b.fabricAddress())
                 || a.recordKey().equals(b.recordKey())
                 || a.ikeKey().equals(b.ikeKey())
-                || a.podCidrs().stream().anyMatch(x -> b.podCidrs().stream().anyMatch(x::overlaps));
+                || a.podCidrs().stream().anyMatch(x -> x.overlapsAny(b.podCidrs()));
     }
 
     private static List<Cidr> outermostCidrs(NodeGrant grant) {

@@ -18,8 +18,8 @@ record ReservedAddressMatcher(@Nullable FabricSettings settings) {
         return !address.isRoutable()
                 || (settings != null
                         && (settings.fabricCidr().contains(address)
-                                || anyContains(settings.clusterCidrs(), address)
-                                || anyContains(settings.serviceCidrs(), address)));
+                                || address.isWithin(settings.clusterCidrs())
+                                || address.isWithin(settings.serviceCidrs())));
     }
 
     Endpoint removeFrom(Endpoint endpoint) {
@@ -27,7 +27,4 @@ record ReservedAddressMatcher(@Nullable FabricSettings settings) {
         return new Endpoint(underlay, endpoint.port(), endpoint.capability());
     }
 
-    private static boolean anyContains(Collection<Cidr> cidrs, IpAddress address) {
-        return cidrs.stream().anyMatch(cidr -> cidr.contains(address));
-    }
 }

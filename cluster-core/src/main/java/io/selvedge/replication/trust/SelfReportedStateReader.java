@@ -27,7 +27,7 @@ final class SelfReportedStateReader {
         }
         var entries = new TreeSet<>(reported.entries());
         return entries.removeIf(entry ->
-                grant.payload().podCidrs().stream().noneMatch(own -> own.contains(entry.address())))
+                !entry.address().isWithin(grant.payload().podCidrs()))
                 ? new LocalServicePods(entries, reported.disconnected())
                 : reported;
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.dns.message.Rcode;
 import java.util.Locale;
 
@@ -31,7 +32,7 @@ public final class DnsCounters {
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

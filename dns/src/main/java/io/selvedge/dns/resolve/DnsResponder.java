@@ -81,9 +81,7 @@ public final class DnsResponder {
                                 servers.stream()
                                         .map(FabricDns::parseServer)
                                         .map(server ->
-                                                new InetSocketAddress(
-                                                        server.address().toInetAddress(),
-                                                        server.port()))
+                                                server.address().toSocketAddress(server.port()))
                                         .distinct()
                                         .toList()));
         forwards.putAll(settings.forwards());

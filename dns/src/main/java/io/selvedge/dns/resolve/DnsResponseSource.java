@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
+import io.selvedge.model.EnumNames;
 import java.util.Locale;
 
 /** The source of a DNS response. */
@@ -15,6 +16,6 @@ public enum DnsResponseSource {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(this);
     }
 }

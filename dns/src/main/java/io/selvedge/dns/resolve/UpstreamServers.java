@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
@@ -51,7 +52,7 @@ public final class UpstreamServers {
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

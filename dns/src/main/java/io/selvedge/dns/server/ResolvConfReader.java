@@ -24,7 +24,7 @@ public final class ResolvConfReader {
 
     /** The address of the stub resolver of systemd-resolved. */
     static final InetSocketAddress STUB =
-            new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
+            PodDnsAddresses.STUB_RESOLVER.toSocketAddress(PORT);
 
     /** The file in which systemd-resolved lists its own upstream servers. */
     static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");
@@ -105,7 +105,7 @@ public final class ResolvConfReader {
      */
     public static InetSocketAddress parse(String text) {
         var server = FabricDns.parseServer(text);
-        return new InetSocketAddress(server.address().toInetAddress(), server.port());
+        return server.address().toSocketAddress(server.port());
     }
 
     /** Formats an address in the syntax that {@link #parse} accepts. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
@@ -81,11 +82,7 @@ final class CaRolloverCommand implements Callable<Integer> {
                                     describe(step),
                                     pending.size(),
                                     granted.size(),
-                                    String.join(
-                                            ", ",
-                                            pending.subList(
-                                                    0,
-                                                    Math.min(MAX_LISTED_NODES, pending.size()))));
+                                    Texts.first(pending, MAX_LISTED_NODES));
             if (!pending.isEmpty() && !line.equals(lastPrinted)) {
                 out.println(line);
                 out.flush();

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
+import io.selvedge.model.EnumNames;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NoHeadersOption;
@@ -90,7 +92,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
                     role(each),
                     each.stage().toString(),
                     connection(each),
-                    each.podCidrs().stream().map(Cidr::toString).collect(Collectors.joining(",")),
+                    Texts.join(",", each.podCidrs()),
                     each.zone(),
                     each.region(),
                     String.join(",", each.communities()));
@@ -119,7 +121,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
         var route = cluster.route();
         return cluster.isSelf()
                 ? "local"
-                : route == null ? "" : route.name().toLowerCase(Locale.ROOT);
+                : route == null ? "" : EnumNames.lower(route);
     }
 
     private static ListedMemberCluster listed(ClusterSetInventoryEntry cluster) {

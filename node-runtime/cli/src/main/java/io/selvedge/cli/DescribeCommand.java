@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.api.HistoryReply;
@@ -119,9 +120,7 @@ final class DescribeCommand implements Callable<Integer> {
         output.print(
                 spec.commandLine().getOut(),
                 () ->
-                        descriptions.stream()
-                                .map(DescribeCommand::text)
-                                .collect(Collectors.joining("\n\n")),
+                        Texts.join("\n\n", descriptions, DescribeCommand::text),
                 () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
         var err = spec.commandLine().getErr();
         if (descriptions.isEmpty()) {

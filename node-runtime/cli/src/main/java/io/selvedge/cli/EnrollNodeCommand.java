@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.HostCidrsInUse;
 import io.selvedge.authority.files.RegistrationStore;
@@ -164,7 +165,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
                         "%s: %s, %s, %s%n",
                         grant.name(),
                         grant.fabricAddress(),
-                        String.join(" ", grant.roles().stream().map(Role::toString).toList()),
+                        Texts.join(" ", grant.roles()),
                         directories.get(grant.name()));
     }
 

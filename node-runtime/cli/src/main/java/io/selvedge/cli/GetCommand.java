@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonPathOption;
@@ -285,8 +286,6 @@ final class GetCommand implements Callable<Integer> {
                                             .optional("SOURCE", "SINCE", "COMMUNITIES"))
                     .row(List.copyOf(cells.values()));
         }
-        return tables.values().stream()
-                .map(headers::formatCompact)
-                .collect(Collectors.joining("\n"));
+        return Texts.join("\n", tables.values(), headers::formatCompact);
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.StatusReply;
@@ -305,7 +306,7 @@ record ListedObject(
             case Instant time -> Terminal.time(time);
             case Map<?, ?> labels -> text(labels.entrySet());
             case Collection<?> items ->
-                    items.stream().map(String::valueOf).collect(Collectors.joining(","));
+                    Texts.join(",", items);
             default -> value.toString();
         };
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityRebuilder.AuthorityKeyRevocation;
@@ -115,11 +116,7 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                                                             + " tunnels (%s)")
                                                     .formatted(
                                                             orphaned.size(),
-                                                            String.join(
-                                                                    ", ",
-                                                                    orphaned.stream()
-                                                                            .limit(MAX_LISTED_NODES)
-                                                                            .toList()))));
+                                                            Texts.first(orphaned, MAX_LISTED_NODES))));
         }
     }
 }

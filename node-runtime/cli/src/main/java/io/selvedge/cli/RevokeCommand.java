@@ -219,7 +219,7 @@ final class RevokeCommand implements Callable<Integer> {
 
     private static @Nullable NodeGrant grantIn(SignedRecord record) {
         return record.header().type().equals(RecordType.NODE_GRANT)
-                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                        && record.decodePayload()
                                 instanceof NodeGrant grant
                 ? grant
                 : null;

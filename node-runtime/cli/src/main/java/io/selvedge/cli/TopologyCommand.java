@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.TopologyReply;
 import io.selvedge.cli.support.RemoteClusterTable;
@@ -172,9 +173,7 @@ final class TopologyCommand extends PointInTimeQueryCommand<TopologyReply> {
         for (var site : topology.sites()) {
             sites.row(
                     site.name(),
-                    site.nodes().stream()
-                            .map(node -> node.name())
-                            .collect(Collectors.joining(",")));
+                    Texts.join(",", site.nodes(), node -> node.name()));
         }
         var links = new TextTable("LINK", "", "STATE", "SINCE", "UNTIL", "CAUSE");
         for (var link : topology.links()) {

@@ -4,6 +4,7 @@ package io.selvedge.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
@@ -211,9 +212,7 @@ public final class AuditApi {
                             "the name '%s' is ambiguous (matches %s): specify the kind"
                                     .formatted(
                                             name,
-                                            kinds.stream()
-                                                    .map(EnumNames::lower)
-                                                    .collect(Collectors.joining(" and "))));
+                                            Texts.join(" and ", kinds, EnumNames::lower)));
         };
     }
 

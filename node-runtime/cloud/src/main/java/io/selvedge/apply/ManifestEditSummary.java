@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentSourceReadResult;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class ManifestEditSummary {
 
     private static String listed(List<String> all) {
         int more = all.size() - MAX_LISTED_OBJECTS;
-        var listed = String.join(", ", all.stream().limit(MAX_LISTED_OBJECTS).toList());
+        var listed = Texts.first(all, MAX_LISTED_OBJECTS);
         return more > 0 ? "%s, and %d more".formatted(listed, more) : listed;
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -42,7 +43,7 @@ public record ManifestObjectStatus(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+            return EnumNames.kebab(this);
         }
     }
 

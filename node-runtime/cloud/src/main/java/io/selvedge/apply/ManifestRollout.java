@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
+import io.selvedge.model.Texts;
 import io.selvedge.apply.RolloutObserver.DesiredStateStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -141,7 +142,7 @@ public final class ManifestRollout {
             var newProblems = new ArrayList<>(status.problems());
             newProblems.removeIf(known::contains);
             if (status.desired().equals(changeId)) {
-                return newProblems.stream().map(Problem::toString).toList();
+                return Texts.of(newProblems);
             }
             if (newProblems.stream().anyMatch(proposal::isCauseOf)) {
                 proposal.undo();
@@ -225,14 +226,11 @@ public final class ManifestRollout {
     private static String listed(SortedMap<String, String> lagging, boolean withReasons) {
         var names =
                 lagging.entrySet().stream()
-                        .limit(MAX_LISTED_NODES)
                         .map(each ->
                                 withReasons
                                         ? "%s (%s)".formatted(each.getKey(), each.getValue())
-                                        : each.getKey())
-                        .collect(Collectors.joining(", "));
-        int more = lagging.size() - MAX_LISTED_NODES;
-        return more > 0 ? "%s and %d more".formatted(names, more) : names;
+                                        : each.getKey()).toList();
+return Texts.abbreviate(names, MAX_LISTED_NODES);
     }
 
     /** A query to the cloud node. */

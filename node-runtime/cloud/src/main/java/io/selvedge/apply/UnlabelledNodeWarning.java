@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Role;
@@ -29,14 +30,12 @@ final class UnlabelledNodeWarning {
         if (names.isEmpty()) {
             return List.of();
         }
-        var listed = String.join(", ", names.stream().limit(MAX_LISTED_NODES).toList());
-        int more = names.size() - MAX_LISTED_NODES;
+        
         return List.of(
-                "these nodes have no %s label and are treated as cloud nodes: %s%s"
+                "these nodes have no %s label and are treated as cloud nodes: %s"
                         .formatted(
                                 NodeManifestParser.EDGE,
-                                listed,
-                                more > 0 ? " and %d more".formatted(more) : ""));
+                                Texts.abbreviate(names, MAX_LISTED_NODES)));
     }
 
     private static SortedSet<String> names(Collection<NodeIntent> nodes) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.AuditStatusReader;
@@ -306,13 +307,13 @@ public final class CloudAuthority implements NodeAuthority {
                                 grant.name(),
                                 grant.name(),
                                 now,
-                                grant.roles().stream().map(Object::toString).toList(),
+                                Texts.of(grant.roles()),
                                 grant.site(),
                                 grant.zone(),
                                 grant.region(),
                                 List.of(),
                                 grant.fabricAddress().toString(),
-                                grant.podCidrs().stream().map(Object::toString).toList(),
+                                Texts.of(grant.podCidrs()),
                                 null,
                                 null))
                 .sorted(Comparator.comparing(FabricStatus.Node::name))
@@ -458,7 +459,7 @@ public final class CloudAuthority implements NodeAuthority {
         try {
             journal.close();
         } catch (JournalException failure) {
-            LOG.atDebug().setCause(failure).log("failed to close the journal cleanly");
+            LOG.debug("failed to close the journal cleanly", failure);
         }
     }
 }

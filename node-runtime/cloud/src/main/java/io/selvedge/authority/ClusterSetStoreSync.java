@@ -265,7 +265,7 @@ final class ClusterSetStoreSync {
     }
 
     private static boolean isCurrent(TrustedMemberCluster cluster, SignedRecord record) {
-        return record.decode().map(DecodedRecord::payload).orElse(null)
+        return record.decodePayload()
                         instanceof MemberClusterProfile profile
                 && !profile.left()
                 && cluster.authorities().contains(record.header().writer())

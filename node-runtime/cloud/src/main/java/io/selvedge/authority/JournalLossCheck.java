@@ -77,7 +77,7 @@ final class JournalLossCheck {
     private void noteSettings(List<SignedRecord> records) {
         for (var record : records) {
             if (record.slot().type().equals(RecordType.FABRIC_SETTINGS)
-                    && record.decode().map(DecodedRecord::payload).orElse(null)
+                    && record.decodePayload()
                             instanceof FabricSettings settings) {
                 fabricCidr = settings.fabricCidr();
             }

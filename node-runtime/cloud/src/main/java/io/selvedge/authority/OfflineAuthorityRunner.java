@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
@@ -135,7 +136,7 @@ public final class OfflineAuthorityRunner {
             all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
             var published = new ArrayList<>(reconciler.published());
             published.addAll(reconciler.publishedPolicies());
-            return new Result.Enrolled(published, all.stream().map(Problem::toString).toList());
+            return new Result.Enrolled(published, Texts.of(all));
         } catch (JournalException | IntentReconciler.NoReplyException failure) {
             throw new IOException(failure.getMessage(), failure);
         } catch (InterruptedException stopped) {
@@ -200,7 +201,7 @@ public final class OfflineAuthorityRunner {
         if (record.scope() instanceof Scope.OfCommunity(var name)) {
             return spare.communities().contains(name);
         }
-        return switch (record.decode().map(DecodedRecord::payload).orElse(null)) {
+        return switch (record.decodePayload()) {
             case Revocation _ -> record.scope() instanceof Scope.Fabric;
             case NodeGrant grant ->
                     grant.isEdge()
@@ -220,7 +221,7 @@ public final class OfflineAuthorityRunner {
 
     private static boolean isNeededBy(
             SignedRecord record, String node, SortedSet<Subject> connectors) {
-        return switch (record.decode().map(DecodedRecord::payload).orElse(null)) {
+        return switch (record.decodePayload()) {
             case TrustBundle _, FabricSettings _ -> true;
             case NodeGrant grant ->
                     grant.name().equals(node)

@@ -58,7 +58,7 @@ final class ServiceIntentEnricher {
         if (!resumed) {
             for (var record : lossCheck.storedRecords()) {
                 if (record.slot().type().equals(RecordType.SERVICE_SPEC)
-                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                        && record.decodePayload()
                                 instanceof ServiceSpec part) {
                     outages.resume(part);
                     if (resumesDerivedServices) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
+import io.selvedge.model.Texts;
 import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.file.BoundedFileReader;
@@ -98,7 +99,7 @@ final class ClusterSetJoinLoop implements Runnable {
                 }
             }
         } catch (IOException | RuntimeException failed) {
-            report(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+            report(Texts.message(failed));
         }
     }
 

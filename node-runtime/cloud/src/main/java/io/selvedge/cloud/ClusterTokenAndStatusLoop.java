@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
+import io.selvedge.model.Texts;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.enrollment.ClusterSetInventory;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
@@ -73,7 +74,7 @@ record ClusterTokenAndStatusLoop(
                 }
             }
         } catch (IOException | RuntimeException failed) {
-            error = Objects.requireNonNullElse(failed.getMessage(), failed.toString());
+            error = Texts.message(failed);
             throw failed;
         } finally {
             if (!clusters.isEmpty()) {

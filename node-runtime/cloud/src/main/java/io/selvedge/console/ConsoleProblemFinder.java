@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
+import io.selvedge.model.Texts;
 import io.selvedge.console.ConsoleProblem.Severity;
 import io.selvedge.console.ConsoleSnapshot.NetworkPartitionRow;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
@@ -234,9 +235,7 @@ final class ConsoleProblemFinder {
             @Nullable NetworkPartitionRow partition,
             boolean anyEdgeOnline) {
         var first = nodes.getFirst();
-        var names =
-                nodes.stream().limit(3).map(NodeRow::name).collect(Collectors.joining(", "))
-                        + (nodes.size() > 3 ? " and %d more".formatted(nodes.size() - 3) : "");
+        var names = Texts.abbreviate(nodes.stream().map(NodeRow::name).toList(), 3);
         boolean whole =
                 site != null && site.nodes().getOrDefault(NodeState.OFFLINE, 0) == site.nodeCount();
         var detail =

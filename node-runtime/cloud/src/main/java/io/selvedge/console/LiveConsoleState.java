@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
@@ -170,13 +171,10 @@ final class LiveConsoleState implements AutoCloseable {
             auditFailure = null;
         } catch (RuntimeException failed) {
             LOG.debug("failed to read the audit log for the console", failed);
-            auditFailure = Objects.requireNonNullElse(auditFailure, describe(failed));
+            auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
         }
     }
 
-    private static String describe(RuntimeException failure) {
-        return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-    }
 
     private synchronized ConsoleState current() {
         var now = sources.clock().instant();

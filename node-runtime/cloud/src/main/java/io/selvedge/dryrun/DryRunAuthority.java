@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
@@ -90,7 +91,7 @@ final class DryRunAuthority {
             reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
             return new Result(
                     View.of(decoded, snapshot.root()),
-                    new TreeSet<>(problems.stream().map(Problem::toString).toList()));
+                    new TreeSet<>(Texts.of(problems)));
         } catch (IntentReconciler.NoReplyException | InterruptedException never) {
             throw new IllegalStateException(
                     "internal error: the simulated authority of the dry run did not respond to a"

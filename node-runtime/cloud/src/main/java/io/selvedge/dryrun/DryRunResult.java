@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
+import io.selvedge.model.Immutable;
+import io.selvedge.model.EnumNames;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,9 +34,9 @@ public record DryRunResult(
         nodes = List.copyOf(nodes);
         tunnels = List.copyOf(tunnels);
         pairs = List.copyOf(pairs);
-        resourceChanges = Collections.unmodifiableSortedMap(new TreeMap<>(resourceChanges));
-        unenrolled = Collections.unmodifiableSortedSet(new TreeSet<>(unenrolled));
-        problems = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
+        resourceChanges = Immutable.sortedMap(resourceChanges);
+        unenrolled = Immutable.sortedSet(unenrolled);
+        problems = Immutable.sortedSet(problems);
     }
 
     /** The kind of change: an addition, a removal or a modification. */
@@ -55,7 +57,7 @@ public record DryRunResult(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
@@ -39,7 +40,7 @@ public record FabricSnapshot(
         SortedMap<String, NodeKeys> keys) {
     public FabricSnapshot {
         records = SignedRecordFilters.newest(records);
-        keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
+        keys = Immutable.sortedMap(keys);
     }
 
     /** Returns whether the authority has already published the fabric settings. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
+import io.selvedge.model.Texts;
 import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
 import io.selvedge.model.Payload.NodeGrant;
@@ -63,6 +64,6 @@ final class GrantChangeDescriber {
     }
 
     private static String texts(Collection<?> values) {
-        return String.join(",", values.stream().map(String::valueOf).toList());
+        return Texts.join(",", values);
     }
 }

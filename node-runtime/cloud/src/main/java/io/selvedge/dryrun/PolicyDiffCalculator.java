@@ -230,7 +230,7 @@ final class PolicyDiffCalculator {
         var byFamily = new TreeMap<String, List<ConnectionEffect>>();
         for (var source : client.group().addresses()) {
             for (var destination : server.group().addresses()) {
-                if (source.isV6() == destination.isV6()) {
+                if (source.hasFamilyOf(destination)) {
                     byFamily.put(
                             source.isV6() ? "IPv6" : "IPv4",
                             effects(client, source, server, destination, spans));

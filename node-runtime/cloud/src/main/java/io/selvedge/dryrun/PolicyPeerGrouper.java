@@ -312,7 +312,7 @@ final class PolicyPeerGrouper {
         if (overlapping.isEmpty()) {
             return cidr.base();
         }
-        if (overlapping.stream().anyMatch(each -> each.contains(cidr))) {
+        if (cidr.isWithin(overlapping)) {
             return null;
         }
         var lower = firstOutside(cidr.block(cidr.length() + 1, 0), overlapping);

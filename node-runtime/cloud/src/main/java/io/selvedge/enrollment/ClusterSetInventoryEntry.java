@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.explain.TranslatedPrefix;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.RemoteClusterRoutes;
@@ -57,7 +58,7 @@ public record ClusterSetInventoryEntry(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

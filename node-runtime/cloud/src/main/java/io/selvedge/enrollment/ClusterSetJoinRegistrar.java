@@ -210,7 +210,7 @@ final class ClusterSetJoinRegistrar {
         }
         var limits = Cidr.merged(declared.cidrs());
         for (var cidr : request.ranges().podCidrs()) {
-            if (!limits.isEmpty() && limits.stream().noneMatch(limit -> limit.contains(cidr))) {
+            if (!limits.isEmpty() && !cidr.isWithin(limits)) {
                 throw new JoinRejectedException(
                         ("pod CIDR %s of cluster %s is outside spec.cidrs; on the host, list all its pod CIDRs in spec.cidrs"
                                         + " of Cluster %s, then use the same token again")
@@ -278,8 +278,7 @@ final class ClusterSetJoinRegistrar {
                 && !profile.members().values().stream()
                         .flatMap(Set::stream)
                         .allMatch(cidr ->
-                                Cidr.merged(ranges.podCidrs()).stream()
-                                        .anyMatch(admitted -> admitted.contains(cidr)))) {
+                                cidr.isWithin(Cidr.merged(ranges.podCidrs())))) {
             throw new JoinRejectedException(
                     "cluster %s still uses the addresses of its previous membership; run 'selvedge cluster leave' there, then use the same token again"
                             .formatted(request.cluster()));

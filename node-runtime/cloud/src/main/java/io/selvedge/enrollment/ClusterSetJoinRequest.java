@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinRejectedException;
@@ -134,7 +135,7 @@ record ClusterSetJoinRequest(
                 && verifier.test(profile)
                 && header.subject().equals(MemberClusterProfile.subject(cluster()))
                 && profile.scope().equals(new Scope.OfMemberCluster(cluster()))
-                && profile.decode().map(DecodedRecord::payload).orElse(null)
+                && profile.decodePayload()
                         instanceof MemberClusterProfile content
                 && !content.left()
                 && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
@@ -157,18 +158,15 @@ record ClusterSetJoinRequest(
     private NameValueLines signedFields() {
         return NameValueLines.empty()
                 .with("cluster", cluster())
-                .with("pods", joined(ranges.podCidrs()))
-                .with("reserved", joined(ranges.reservedCidrs()))
-                .with("allowed", joined(limits.allowed()))
-                .with("local", joined(limits.local()))
+                .with("pods", Texts.join(",", ranges.podCidrs()))
+                .with("reserved", Texts.join(",", ranges.reservedCidrs()))
+                .with("allowed", Texts.join(",", limits.allowed()))
+                .with("local", Texts.join(",", limits.local()))
                 .with("secret", secret)
                 .with("root", root.bytes())
                 .with("profile", profile.bytes());
     }
 
-    private static String joined(SortedSet<Cidr> cidrs) {
-        return cidrs.stream().map(Cidr::toString).collect(Collectors.joining(","));
-    }
 
     private static SortedSet<Cidr> cidrs(String text) {
         return Stream.of(text.split(",", -1))

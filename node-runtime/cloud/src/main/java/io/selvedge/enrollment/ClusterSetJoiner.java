@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
@@ -170,9 +171,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
             throw new JoinRejectedException(
                     "this cluster is the host of %s, and a host cannot join another cluster set; first run 'selvedge cluster remove' for each member"
                             .formatted(
-                                    state.activeMembers().stream()
-                                            .map(JoinedMemberCluster::name)
-                                            .collect(Collectors.joining(", "))));
+                                    Texts.join(", ", state.activeMembers(), JoinedMemberCluster::name)));
         }
         var host = state.isMember() ? state.host() : null;
         if (host != null

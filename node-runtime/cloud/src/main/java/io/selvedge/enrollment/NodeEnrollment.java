@@ -194,7 +194,7 @@ public record NodeEnrollment(
                         authority.with(manifests),
                         records -> isComplete(registered.keySet(), records));
         var published = new ArrayList<>(issued.records());
-        if (published.stream().noneMatch(record -> payload(record) instanceof TrustBundle)) {
+        if (published.stream().noneMatch(record -> record.decodePayload() instanceof TrustBundle)) {
             published.add(authority.trust());
         }
         var granted = grants(published);
@@ -356,7 +356,7 @@ public record NodeEnrollment(
                         .filter(record ->
                                 provisional || !ProvisionalRevocation.matches(record.header()))
                         .anyMatch(record ->
-                                payload(record) instanceof Revocation(var revoked, _, _)
+                                record.decodePayload() instanceof Revocation(var revoked, _, _)
                                         && revoked.equals(key));
     }
 
@@ -371,7 +371,4 @@ public record NodeEnrollment(
                                 NodeGrant::recordKey, Function.identity(), (one, _) -> one));
     }
 
-    private static @Nullable Payload payload(SignedRecord record) {
-        return record.decode().map(DecodedRecord::payload).orElse(null);
-    }
 }

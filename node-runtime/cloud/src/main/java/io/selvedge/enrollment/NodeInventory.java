@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.Immutable;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.enrollment.NodeInventoryEntry.Stage;
@@ -36,7 +38,7 @@ public record NodeInventory(
         SortedMap<String, X509Certificate> certificates) {
     public NodeInventory {
         invited = List.copyOf(invited);
-        certificates = Collections.unmodifiableSortedMap(new TreeMap<>(certificates));
+        certificates = Immutable.sortedMap(certificates);
     }
 
     /**
@@ -62,7 +64,7 @@ public record NodeInventory(
         for (var node : registered.byNode().keySet()) {
             authority.certificateOf(node).ifPresent(one -> certificates.put(node, one));
         }
-        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
+        var decoded = SignedRecordFilters.decoded(records);
         return new NodeInventory(
                 enrollment.effectiveIntent(),
                 registered,

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.Immutable;
+import io.selvedge.model.EnumNames;
 import io.selvedge.join.Invitation;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -35,7 +37,7 @@ public record NodeInventoryEntry(
         @Nullable RecordPublicKey recordKey,
         @Nullable IkeKey ikeKey) {
     public NodeInventoryEntry {
-        roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
+        roles = Immutable.sortedSet(roles);
     }
 
     /** The enrollment states, in the order in which a node passes through them. */
@@ -52,7 +54,7 @@ public record NodeInventoryEntry(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
@@ -56,7 +57,7 @@ record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
 
     /** Returns the view of records whose signatures are already verified. */
     static View view(Collection<SignedRecord> records, RecordPublicKey root) {
-        return View.of(records.stream().flatMap(record -> record.decode().stream()).toList(), root);
+        return View.of(SignedRecordFilters.decoded(records), root);
     }
 
     /** Returns a stored state with the later joins and removals that these records contain. */

@@ -122,7 +122,7 @@ public final class DerivedServiceIpAllocator {
             ServiceSpec spec, Collection<Cidr> cidrs, UsedAddresses used) {
         var usable = new ArrayList<IpAddress>();
         for (var address : spec.clusterIps()) {
-            if (cidrs.stream().anyMatch(cidr -> cidr.contains(address)) && used.add(address)) {
+            if (address.isWithin(cidrs) && used.add(address)) {
                 usable.add(address);
             }
         }

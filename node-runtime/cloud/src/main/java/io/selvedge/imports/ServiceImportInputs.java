@@ -312,6 +312,6 @@ final class ServiceImportInputs {
     }
 
     private static boolean isWithin(@Nullable IpAddress address, Collection<Cidr> prefixes) {
-        return address != null && prefixes.stream().anyMatch(prefix -> prefix.contains(address));
+        return address != null && address.isWithin(prefixes);
     }
 }

@@ -101,7 +101,7 @@ final class CloudNetworkAssembler {
         for (var pod : service.podsByNode().values().stream().flatMap(Set::stream).toList()) {
             var address = pod.address();
             if (address != null
-                    && !contains(overlay, address)
+                    && !address.isWithin(overlay)
                     && pod.attributes().condition() == ServiceSpec.EndpointCondition.READY
                     && port.protocol().equals("TCP")
                     && pod.target(port) != 0
@@ -173,7 +173,7 @@ final class CloudNetworkAssembler {
         fabric.clusterCidrs().stream()
                 .filter(cluster ->
                         connectors.stream().noneMatch(cluster.value()::contains)
-                                && contains(pools, cluster.value().base()))
+                                && cluster.value().base().isWithin(pools))
                 .forEach(cluster ->
                         objects.report(
                                 cluster.location()
@@ -240,12 +240,9 @@ final class CloudNetworkAssembler {
         return node.node().cloudAccess().addresses().stream()
                 .filter(address ->
                         node.isEdge()
-                                ? contains(ranges.edges(), address)
-                                        && !contains(ranges.cloud(), address)
-                                : contains(ranges.cloud(), address));
+                                ? address.isWithin(ranges.edges())
+                                        && !address.isWithin(ranges.cloud())
+                                : address.isWithin(ranges.cloud()));
     }
 
-    private static boolean contains(List<Cidr> ranges, IpAddress address) {
-        return ranges.stream().anyMatch(range -> range.contains(address));
-    }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class CommunityMemberSelector {
     private final InvertedIndex<String, DeclaredObject> nodesByLabel =
             new InvertedIndex<>(node ->
-                    ((OfNode) node).labels().entrySet().stream().map(Object::toString).toList());
+                    Texts.of(((OfNode) node).labels().entrySet()));
 
     /** The selections in effect, by the name of the declared Community. */
     private final Map<String, NodeSelection> selections = new HashMap<>();

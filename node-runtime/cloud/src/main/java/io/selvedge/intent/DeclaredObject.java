@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ConnectorPorts;
@@ -492,7 +493,7 @@ public sealed interface DeclaredObject {
             ManifestJson manifest)
             implements DeclaredObject {
         public OfNamespace {
-            labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+            labels = Immutable.sortedMap(labels);
         }
 
         @Override

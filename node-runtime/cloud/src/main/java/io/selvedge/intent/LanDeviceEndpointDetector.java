@@ -51,7 +51,7 @@ record LanDeviceEndpointDetector(
      */
     private boolean isDevice(String nodeName, Pod pod) {
         var address = pod.address();
-        if (address == null || clusterCidrs.stream().anyMatch(cidr -> cidr.contains(address))) {
+        if (address == null || address.isWithin(clusterCidrs)) {
             return false;
         }
         var node = nodes.apply(nodeName);

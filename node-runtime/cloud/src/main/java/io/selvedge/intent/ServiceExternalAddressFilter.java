@@ -182,10 +182,10 @@ final class ServiceExternalAddressFilter {
             if (!address.isRoutable() || address.equals(BROADCAST)) {
                 return "it is a loopback, link-local, multicast or similar address";
             }
-            if (overlay.stream().anyMatch(cidr -> cidr.contains(address))) {
+            if (address.isWithin(overlay)) {
                 return "it is in a cluster, service or fabric CIDR";
             }
-            return spec.clusterIps().stream().anyMatch(each -> each.isV6() == address.isV6())
+            return spec.clusterIps().stream().anyMatch(address::hasFamilyOf)
                     ? null
                     : "the Service has no cluster IP of that IP family";
         }

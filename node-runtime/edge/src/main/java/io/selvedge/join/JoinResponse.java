@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
@@ -93,7 +94,7 @@ public record JoinResponse(
         require(
                 records.stream().allMatch(new RecordVerifier()),
                 "a record with an invalid signature");
-        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
+        var decoded = SignedRecordFilters.decoded(records);
         var view = View.of(decoded, invitation.root());
         var self = view.writerOf(recordKey);
         var grant = self == null ? null : view.grant(self);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
  */
 public record NameValueLines(SortedMap<String, String> byName) {
     public NameValueLines {
-        byName = Collections.unmodifiableSortedMap(new TreeMap<>(byName));
+        byName = Immutable.sortedMap(byName);
     }
 
     public static NameValueLines parse(String text) {

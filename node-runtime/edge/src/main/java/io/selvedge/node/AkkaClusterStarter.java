@@ -422,11 +422,8 @@ final class AkkaClusterStarter implements AutoCloseable {
                 updateSeeds(started, latest);
             }
         } catch (IOException unreadable) {
-            LOG.atError()
-                    .setCause(unreadable)
-                    .log(
-                            "failed to start the Akka cluster because the TLS stores cannot be"
-                                    + " read: enroll the node again");
+            LOG.error("failed to start the Akka cluster because the TLS stores cannot be"
+                                    + " read: enroll the node again", unreadable);
         }
     }
 

@@ -46,7 +46,7 @@ public record RevocationReceiver(
         if (current == null) {
             return problem(503, "the node is still starting: try again shortly");
         }
-        if (!(record.decode().map(DecodedRecord::payload).orElse(null)
+        if (!(record.decodePayload()
                         instanceof Revocation(var key, _, var owner))
                 || owner == null
                 || !record.scope().equals(new Scope.Fabric())

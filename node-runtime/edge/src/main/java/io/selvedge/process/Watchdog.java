@@ -102,9 +102,7 @@ public final class Watchdog {
 
     public static void halt(String reason, @Nullable Throwable cause) {
         try {
-            LOG.atError()
-                    .setCause(cause)
-                    .log("{}; exiting so that the node agent is restarted", reason);
+            LOG.error("{}; exiting so that the node agent is restarted", reason, cause);
         } finally {
             Runtime.getRuntime().halt(ExitCode.HUNG.code());
         }
@@ -114,7 +112,7 @@ public final class Watchdog {
         try {
             new ProcessBuilder("systemd-notify", state).inheritIO().start();
         } catch (IOException absent) {
-            LOG.atWarn().setCause(absent).log("failed to send {} to systemd", state);
+            LOG.warn("failed to send {} to systemd", state, absent);
         }
     }
 }

@@ -502,7 +502,7 @@ final class HelmValueDetector {
             return declared.isEmpty() ? external : declared;
         }
         return KubernetesClusterFacts.hostCidrs(node).stream()
-                .filter(host -> PRIVATE_RANGES.stream().noneMatch(host::overlaps))
+                .filter(host -> !host.overlapsAny(PRIVATE_RANGES))
                 .map(host -> host.base().toString())
                 .toList();
     }

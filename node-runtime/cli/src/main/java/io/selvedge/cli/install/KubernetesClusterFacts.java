@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -244,8 +245,6 @@ final class KubernetesClusterFacts {
 
     /** Joins names for a message, and abbreviates a long list. */
     static String summarize(Collection<String> names) {
-        int shown = 5;
-        return names.stream().limit(shown).collect(Collectors.joining(", "))
-                + (names.size() > shown ? " and %d more".formatted(names.size() - shown) : "");
+        return Texts.abbreviate(names, 5);
     }
 }

@@ -199,7 +199,7 @@ final class PreflightChecks {
             var inside =
                     nodeNames(node ->
                             KubernetesClusterFacts.hostCidrs(node).stream()
-                                    .anyMatch(host -> cidrs.stream().anyMatch(host::overlaps)));
+                                    .anyMatch(host -> host.overlapsAny(cidrs)));
             if (!inside.isEmpty()) {
                 fail(
                         "cidrs",
@@ -217,7 +217,7 @@ final class PreflightChecks {
                                             KubernetesClusterFacts.texts(node.at("/spec/podCIDRs")))
                                     .stream()
                                     .anyMatch(own ->
-                                            pods.stream().noneMatch(range -> range.contains(own))));
+                                            !own.isWithin(pods)));
             if (!outside.isEmpty()) {
                 fail(
                         "cidrs",

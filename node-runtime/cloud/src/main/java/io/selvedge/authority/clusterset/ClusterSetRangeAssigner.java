@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetIntent;
@@ -162,7 +163,7 @@ public final class ClusterSetRangeAssigner {
 
     private static Rejected overlap(SortedSet<String> overlaps, String fix) {
         return new Rejected(
-                overlaps.stream().limit(MAX_LISTED_OVERLAPS).collect(Collectors.joining(", ")),
+                Texts.first(overlaps, MAX_LISTED_OVERLAPS),
                 fix);
     }
 
@@ -233,8 +234,7 @@ public final class ClusterSetRangeAssigner {
     private boolean isBlockedForAnother(Cidr real) {
         var before = state.members().get(name);
         return (before == null || !before.ranges().podCidrs().contains(real))
-                && blockedCidrs(member -> !member.name().equals(name)).stream()
-                        .anyMatch(real::overlaps);
+                && real.overlapsAny(blockedCidrs(member -> !member.name().equals(name)));
     }
 
     /** Returns the current and earlier pod CIDRs of the host, its earlier sets and some members. */
@@ -278,7 +278,7 @@ public final class ClusterSetRangeAssigner {
                 .filter(alias ->
                         pool.contains(alias)
                                 && joining.limits().permits(alias)
-                                && taken.stream().noneMatch(alias::overlaps))
+                                && !alias.overlapsAny(taken))
                 .findFirst()
                 .orElse(null);
     }

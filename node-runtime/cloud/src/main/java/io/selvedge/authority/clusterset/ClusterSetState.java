@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -41,9 +42,9 @@ public record ClusterSetState(
             new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false, new TreeSet<>());
 
     public ClusterSetState {
-        members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
-        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
-        hostedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(hostedCidrs));
+        members = Immutable.sortedMap(members);
+        retainedCidrs = Immutable.sortedSet(retainedCidrs);
+        hostedCidrs = Immutable.sortedSet(hostedCidrs);
     }
 
     /** Returns whether this cluster has joined a host and has not left it. */

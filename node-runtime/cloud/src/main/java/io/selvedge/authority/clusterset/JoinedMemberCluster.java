@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.RecordPublicKey;
@@ -46,7 +47,7 @@ public record JoinedMemberCluster(
                     "the control index must be between 1 and %d, got %d"
                             .formatted(CONTROL_CIDRS - 1, controlIndex));
         }
-        exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
+        exportNamespaces = Immutable.sortedSet(exportNamespaces);
         retainedCidrs = Collections.unmodifiableSortedSet(ranges.givenUp(retainedCidrs));
     }
 

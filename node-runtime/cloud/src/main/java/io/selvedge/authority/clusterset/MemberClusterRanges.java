@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -38,8 +39,8 @@ public record MemberClusterRanges(
     private static final int MAX_RESERVED_V6_LENGTH = 32;
 
     public MemberClusterRanges {
-        podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
-        reservedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(reservedCidrs));
+        podCidrs = Immutable.sortedSet(podCidrs);
+        reservedCidrs = Immutable.sortedSet(reservedCidrs);
     }
 
     /** Creates the ranges of a cluster that translates no addresses. */
@@ -164,8 +165,8 @@ public record MemberClusterRanges(
         var unrouted = new TreeSet<>(declared);
         var pods = realPodCidrs();
         unrouted.removeIf(cidr ->
-                reservedCidrs.stream().noneMatch(cidr::overlaps)
-                        || pods.stream().anyMatch(cidr::overlaps));
+                !cidr.overlapsAny(reservedCidrs)
+                        || cidr.overlapsAny(pods));
         return unrouted;
     }
 
@@ -195,7 +196,7 @@ public record MemberClusterRanges(
     SortedSet<Cidr> givenUp(Collection<Cidr> earlier) {
         var current = Cidr.merged(podCidrs);
         var givenUp = new TreeSet<>(earlier);
-        givenUp.removeIf(cidr -> current.stream().anyMatch(own -> own.contains(cidr)));
+        givenUp.removeIf(cidr -> cidr.isWithin(current));
         return givenUp;
     }
 

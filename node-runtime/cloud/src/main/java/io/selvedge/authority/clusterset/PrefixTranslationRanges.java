@@ -29,18 +29,18 @@ public final class PrefixTranslationRanges {
     PrefixTranslationRanges(Collection<Cidr> declared) {
         var all = new TreeSet<>(declared);
         DEFAULT.stream()
-                .filter(range -> declared.stream().noneMatch(each -> each.isV6() == range.isV6()))
+                .filter(range -> declared.stream().noneMatch(range::hasFamilyOf))
                 .forEach(all::add);
         ranges = Cidr.merged(all);
     }
 
     boolean contains(Cidr prefix) {
-        return ranges.stream().anyMatch(range -> range.contains(prefix));
+        return prefix.isWithin(ranges);
     }
 
     /** Returns the ranges with the IP family of a prefix. */
     List<Cidr> rangesFor(Cidr prefix) {
-        return ranges.stream().filter(range -> range.isV6() == prefix.isV6()).toList();
+        return ranges.stream().filter(prefix::hasFamilyOf).toList();
     }
 
     /**

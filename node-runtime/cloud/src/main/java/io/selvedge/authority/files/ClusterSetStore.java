@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
@@ -125,7 +126,7 @@ public record ClusterSetStore(Path directory) {
                 }
             }
             if (!after.hostedCidrs().equals(before.hostedCidrs())) {
-                write(SELF_FILE, "pod-cidrs=%s\n".formatted(joined(after.hostedCidrs())));
+                write(SELF_FILE, "pod-cidrs=%s\n".formatted(Texts.join(",", after.hostedCidrs())));
             }
             var host = after.host();
             if (host != null
@@ -209,11 +210,11 @@ public record ClusterSetStore(Path directory) {
         """
                 .formatted(
                         member.root().hex(),
-                        joined(member.ranges().podCidrs()),
-                        joined(member.ranges().reservedCidrs()),
-                        joined(member.retainedCidrs()),
+                        Texts.join(",", member.ranges().podCidrs()),
+                        Texts.join(",", member.ranges().reservedCidrs()),
+                        Texts.join(",", member.retainedCidrs()),
                         member.controlIndex(),
-                        joined(member.exportNamespaces()),
+                        Texts.join(",", member.exportNamespaces()),
                         member.declared(),
                         member.removed(),
                         member.left(),
@@ -229,7 +230,7 @@ public record ClusterSetStore(Path directory) {
                 exposedByLocal.entrySet().stream()
                         .map(pair -> pair.getKey() + ">" + pair.getValue())
                         .toList();
-        return pairs.isEmpty() ? "" : "%s=%s\n".formatted(key, joined(pairs));
+        return pairs.isEmpty() ? "" : "%s=%s\n".formatted(key, Texts.join(",", pairs));
     }
 
     private static SortedMap<Cidr, Cidr> pairs(Properties file, String key) {
@@ -250,7 +251,7 @@ public record ClusterSetStore(Path directory) {
                         host.name(),
                         host.root().hex(),
                         host.left(),
-                        joined(host.records().stream().map(SignedRecord::bytes).toList()),
+                        Texts.join(",", host.records().stream().map(SignedRecord::bytes).toList()),
                         text(host.version()));
     }
 
@@ -266,7 +267,7 @@ public record ClusterSetStore(Path directory) {
 
     private static String retainedText(ClusterSetState state) {
         return "retained-cidrs=%s\nreleased=%b\n"
-                .formatted(joined(state.retainedCidrs()), state.released());
+                .formatted(Texts.join(",", state.retainedCidrs()), state.released());
     }
 
     /** Returns the part of the state that the host's file contains. */
@@ -344,7 +345,4 @@ public record ClusterSetStore(Path directory) {
         return value.strip();
     }
 
-    private static String joined(Collection<?> values) {
-        return values.stream().map(String::valueOf).collect(Collectors.joining(","));
-    }
 }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.model.Texts;
+import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.RecordPublicKey;
@@ -33,7 +35,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
     private static final String REVOKED = "revoked";
 
     public RegisteredNode {
-        revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
+        revoked = Immutable.sortedSet(revoked);
     }
 
     /**
@@ -64,9 +66,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
             text.append(
                     "revoked=%s\n"
                             .formatted(
-                                    revoked.stream()
-                                            .map(RecordPublicKey::hex)
-                                            .collect(Collectors.joining(","))));
+                                    Texts.join(",", revoked, RecordPublicKey::hex)));
         }
         return text.toString();
     }

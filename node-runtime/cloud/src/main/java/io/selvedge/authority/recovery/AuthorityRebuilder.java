@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
+import io.selvedge.model.Texts;
 import akka.actor.ActorSystem;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.RebuiltJournal;
@@ -333,7 +334,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     }
 
     private static String shortened(List<RecordPublicKey> keys) {
-        return keys.stream().map("%.8s"::formatted).collect(Collectors.joining(" or "));
+        return Texts.join(" or ", keys, "%.8s"::formatted);
     }
 
     private List<RecordPublicKey> listedAuthorities() throws IOException {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.intent.manifest.YamlField;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,8 +41,8 @@ public sealed interface DirectorySnapshot {
         public static final Complete EMPTY = new Complete(new TreeMap<>(), new TreeSet<>());
 
         public Complete {
-            files = Collections.unmodifiableSortedMap(new TreeMap<>(files));
-            tooLong = Collections.unmodifiableSortedSet(new TreeSet<>(tooLong));
+            files = Immutable.sortedMap(files);
+            tooLong = Immutable.sortedSet(tooLong);
         }
 
         /** Returns the names of the files that were added, removed or given other content. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.intent.manifest.YamlField;
@@ -28,8 +29,8 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
     public static final ManifestChange NONE = new ManifestChange(new TreeMap<>(), new TreeSet<>());
 
     public ManifestChange {
-        put = Collections.unmodifiableSortedMap(new TreeMap<>(put));
-        removed = Collections.unmodifiableSortedSet(new TreeSet<>(removed));
+        put = Immutable.sortedMap(put);
+        removed = Immutable.sortedSet(removed);
     }
 
     /**

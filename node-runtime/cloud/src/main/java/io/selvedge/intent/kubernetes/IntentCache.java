@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -299,12 +300,7 @@ public final class IntentCache {
                         .filter(each -> each.getValue().anomaly() == anomaly)
                         .map(Map.Entry::getKey)
                         .toList();
-        var firstNames =
-                String.join(", ", names.subList(0, Math.min(MAX_LISTED_NAMES, names.size())));
-        var list =
-                names.size() <= MAX_LISTED_NAMES
-                        ? firstNames
-                        : firstNames + " and %d more".formatted(names.size() - MAX_LISTED_NAMES);
+        var list = Texts.abbreviate(names, MAX_LISTED_NAMES);
         var problem =
                 switch (anomaly) {
                     case MASS_DELETION ->

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
@@ -62,10 +63,7 @@ final class EdgeFrameworkTopologyParser {
                                                 .formatted(
                                                         NodeIntent.SITE,
                                                         ServiceManifestParser.NEAREST,
-                                                        levels.stream()
-                                                                .map(String::valueOf)
-                                                                .collect(
-                                                                        Collectors.joining(",")))));
+                                                        Texts.join(",", levels))));
             }
             return levels.isEmpty() || levels.getFirst() == TopologyLevel.ALL
                     ? List.of()

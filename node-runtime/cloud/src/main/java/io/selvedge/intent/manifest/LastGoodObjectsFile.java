@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.LastGoodObjects;
@@ -189,7 +190,7 @@ public final class LastGoodObjectsFile {
         var texts = new TreeMap<String, List<String>>();
         if (hosts != null) {
             hosts.forEach(
-                    (name, all) -> texts.put(name, all.stream().map(IpAddress::toString).toList()));
+                    (name, all) -> texts.put(name, Texts.of(all)));
         }
         return "{\"changes\":["
                 + changes

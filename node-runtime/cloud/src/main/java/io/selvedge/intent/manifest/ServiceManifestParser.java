@@ -213,7 +213,7 @@ final class ServiceManifestParser {
             var address =
                     ManifestValueParser.address(
                             new ValueWithLocation<>(field.text(), field.location()));
-            if (addresses.stream().anyMatch(other -> other.value().isV6() == address.isV6())) {
+            if (addresses.stream().anyMatch(other -> other.value().hasFamilyOf(address))) {
                 throw field.fault(
                         "is a second address of the same IP family",
                         "specify at most one IPv4 and one IPv6 address");

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.client;
 
+import io.selvedge.model.Texts;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -129,7 +130,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
         var message =
                 cause != null
                         ? describe(cause)
-                        : Objects.requireNonNullElse(failed.getMessage(), failed.toString());
+                        : Texts.message(failed);
         return switch (failed) {
             case ConnectException _ -> "failed to connect";
             case HttpConnectTimeoutException _ -> "failed to connect: timed out";

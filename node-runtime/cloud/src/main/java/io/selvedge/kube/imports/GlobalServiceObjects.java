@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -226,9 +227,7 @@ final class GlobalServiceObjects {
                 ready,
                 new Problem(
                         ready ? "EndpointsAvailable" : "NoEndpoints",
-                        service.exporters().stream()
-                                .map(GlobalServiceObjects::describe)
-                                .collect(Collectors.joining("; "))));
+                        Texts.join("; ", service.exporters(), GlobalServiceObjects::describe)));
         var conflicts = service.conflicts();
         addCondition(
                 conditions,
@@ -238,9 +237,7 @@ final class GlobalServiceObjects {
                         ? new Problem("NoConflicts", "all clusters export the same type and ports")
                         : new Problem(
                                 conflicts.getFirst().reason(),
-                                conflicts.stream()
-                                        .map(Problem::message)
-                                        .collect(Collectors.joining("\n"))));
+                                Texts.join("\n", conflicts, Problem::message)));
         if (service.exportProblem() != null) {
             addCondition(conditions, "Exported", false, service.exportProblem());
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.selvedge.imports.ImportedGlobalService.Problem;
@@ -79,9 +80,7 @@ final class ServiceExportConditions {
                                         .map(Problem::reason)
                                         .distinct()
                                         .collect(Collectors.joining(",")),
-                                conflicts.stream()
-                                        .map(Problem::message)
-                                        .collect(Collectors.joining("\n"))));
+                                Texts.join("\n", conflicts, Problem::message)));
         // A missing Service may be created next, so tools should continue to wait for it.
         if (invalid != null && !invalid.reason().equals("NoService")) {
             GlobalServiceObjects.addCondition(conditions, "Stalled", true, invalid);

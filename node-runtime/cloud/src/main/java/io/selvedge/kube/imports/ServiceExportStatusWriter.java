@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -112,9 +113,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
                         object.getApiVersion(),
                         metadata.getUid(),
                         Objects.requireNonNullElse(metadata.getGeneration(), 0L),
-                        declared.rejections().stream()
-                                .map(each -> each.error().toString())
-                                .collect(Collectors.joining("\n")),
+                        Texts.join("\n", declared.rejections(), each -> each.error().toString()),
                         KubeApiClient.JSON
                                 .<JsonNode>valueToTree(object.getAdditionalProperties())
                                 .at("/status/conditions")

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.model.Texts;
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.RolloutState.NodeUpdate;
@@ -449,10 +450,7 @@ public final class AgentRollingUpdate {
     }
 
     private static String list(List<String> items) {
-        return items.stream().limit(MAX_LISTED_NODES).collect(Collectors.joining(", "))
-                + (items.size() > MAX_LISTED_NODES
-                        ? " and %d more".formatted(items.size() - MAX_LISTED_NODES)
-                        : "");
+        return Texts.abbreviate(items, MAX_LISTED_NODES);
     }
 
     private boolean isOutdated(String name) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
@@ -56,9 +57,7 @@ public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
                                 node.name(),
                                 node.uid(),
                                 NodeManifestParser.SUBNETS,
-                                node.allocatedCidrs().stream()
-                                        .map(Cidr::toString)
-                                        .collect(Collectors.joining(","))));
+                                Texts.join(",", node.allocatedCidrs())));
             }
         }
         if (facts.cni() == Cni.CALICO) {

@@ -225,7 +225,7 @@ public final class OperatorObjectCache implements ObjectListener {
         var services = intent.fabric().serviceCidrs();
         remote.replaceAll((_, cidrs) ->
                 cidrs.stream()
-                        .filter(cidr -> services.stream().noneMatch(cidr::overlaps))
+                        .filter(cidr -> !cidr.overlapsAny(services))
                         .toList());
         admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
         return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
@@ -258,7 +259,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                         "the cluster",
                         IntentSourceReadResult.Snapshot.concat(declared),
                         HostResolver.system());
-        var errors = result.errors().stream().map(Object::toString).toList();
+        var errors = Texts.of(result.errors());
         if (result instanceof IntentResult.Loaded loaded) {
             notes.addAll(errors);
             return loaded.intent();

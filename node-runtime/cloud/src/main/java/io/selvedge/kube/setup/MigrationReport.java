@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
@@ -56,7 +57,7 @@ public record MigrationReport(
                                 && isEdge(intent, member.substring(cluster.length())))
                 .forEach(peers::add);
         peers.remove(cluster + node.name());
-        var cidrs = node.podCidrs().stream().map(Cidr::toString).toList();
+        var cidrs = Texts.of(node.podCidrs());
         var differences = new ArrayList<String>();
         boolean keepsPodCidrs =
                 fabEdge == null || fabEdge.texts("subnets").equals(new TreeSet<>(cidrs));

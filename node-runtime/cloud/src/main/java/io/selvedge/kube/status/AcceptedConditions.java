@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.kube.status.StatusCondition.Status;
@@ -136,9 +137,7 @@ record AcceptedConditions(IntentWithErrors desired) {
                         : desired.outcomes()
                                 .getOrDefault(location, AcceptanceOutcome.PARTLY_ACCEPTED);
         var text =
-                errors.stream()
-                        .map(error -> message(error, location))
-                        .collect(Collectors.joining("\n"));
+                Texts.join("\n", errors, error -> message(error, location));
         if (errors.stream().anyMatch(e -> e.category() == ManifestError.Category.UNCONFIRMED)) {
             return new StatusCondition(Status.FALSE, "ConfirmationRequired", truncate(text));
         }

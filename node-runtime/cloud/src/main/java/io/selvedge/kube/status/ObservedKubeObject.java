@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
+import io.selvedge.model.Immutable;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -52,7 +53,7 @@ record ObservedKubeObject(
         conditions =
                 conditions.isEmpty()
                         ? Collections.emptySortedMap()
-                        : Collections.unmodifiableSortedMap(new TreeMap<>(conditions));
+                        : Immutable.sortedMap(conditions);
     }
 
     static ObservedKubeObject of(

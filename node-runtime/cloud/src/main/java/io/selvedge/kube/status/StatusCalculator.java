@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
+import io.selvedge.model.Texts;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
@@ -469,14 +470,7 @@ record StatusCalculator(
     }
 
     private static String abbreviate(Collection<?> names) {
-        var first =
-                names.stream()
-                        .limit(MAX_LISTED_NAMES)
-                        .map(Objects::toString)
-                        .collect(Collectors.joining(", "));
-        return names.size() <= MAX_LISTED_NAMES
-                ? first
-                : first + " and %d more".formatted(names.size() - MAX_LISTED_NAMES);
+        return Texts.abbreviate(names, MAX_LISTED_NAMES);
     }
 
     /**

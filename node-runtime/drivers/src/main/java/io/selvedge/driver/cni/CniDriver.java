@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.cni;
 
+import io.selvedge.model.Texts;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
@@ -179,10 +180,7 @@ public final class CniDriver implements Driver<Conflist> {
                                     .formatted(stalePods.size()),
                             "restart them (%s)"
                                     .formatted(
-                                            stalePods.stream()
-                                                    .limit(MAX_LISTED_PODS)
-                                                    .map(IpAddress::toString)
-                                                    .collect(Collectors.joining(", "))));
+                                            Texts.first(stalePods, MAX_LISTED_PODS)));
         }
     }
 
@@ -191,9 +189,9 @@ public final class CniDriver implements Driver<Conflist> {
      * address if the node no longer has any IPv6 CIDR, because such a pod still works over IPv4.
      */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
-        var family = ranges.stream().filter(cidr -> cidr.isV6() == pod.isV6()).toList();
+        var family = ranges.stream().filter(pod::hasFamilyOf).toList();
         return !(pod.isV6() && family.isEmpty())
-                && family.stream().noneMatch(cidr -> cidr.contains(pod));
+                && !pod.isWithin(family);
     }
 
     @Override

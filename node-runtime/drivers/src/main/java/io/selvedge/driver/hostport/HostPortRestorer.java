@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.hostport;
 
+import io.selvedge.model.Texts;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.NetlinkMessage;
@@ -172,9 +173,7 @@ public final class HostPortRestorer {
                                 .formatted(failed.size(), reason),
                         "delete these pods so that they are recreated: %s"
                                 .formatted(
-                                        failed.stream()
-                                                .limit(MAX_LISTED_PODS)
-                                                .collect(Collectors.joining(", "))));
+                                        Texts.first(failed, MAX_LISTED_PODS)));
     }
 
     /**

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
+import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkRequest;
@@ -112,7 +113,7 @@ public record ProbePodNamespace(CommandRunner commands, String name) {
             // CIDR of each family sets the final default route.
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
-        var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));
+        var cidrs = Texts.join(",", pod.podCidrs());
         batch(
                 List.of("ip", "-batch", "-"),
                 "link set dev " + VETH_NAME + " alias " + ALIAS_PREFIX + cidrs);

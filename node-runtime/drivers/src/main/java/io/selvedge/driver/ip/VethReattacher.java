@@ -61,8 +61,7 @@ record VethReattacher(CommandRunner commands) {
                     && IpJsonParser.addressesOf(
                                     list("-n", pod, "address", "show"), veth.peerIndex())
                             .anyMatch(address ->
-                                    bridge.podCidrs().stream()
-                                            .anyMatch(cidr -> cidr.contains(address)))) {
+                                    address.isWithin(bridge.podCidrs()))) {
                 managedVeths.put(veth.name(), pod);
             }
         }

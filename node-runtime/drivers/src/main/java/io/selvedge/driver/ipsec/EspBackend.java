@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.model.EnumNames;
 import java.util.Locale;
 
 /**
@@ -47,6 +48,6 @@ public enum EspBackend {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(this);
     }
 }

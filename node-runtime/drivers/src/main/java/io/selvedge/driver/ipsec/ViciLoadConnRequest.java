@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.model.Texts;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -91,7 +92,7 @@ final class ViciLoadConnRequest {
         var remote =
                 anyRemote
                         ? wildcard.remote()
-                        : connection.remoteAddresses().stream().map(IpAddress::toString).toList();
+                        : Texts.of(connection.remoteAddresses());
         var settings =
                 ViciMessage.builder()
                         .put("version", "2")
@@ -228,6 +229,6 @@ final class ViciLoadConnRequest {
     }
 
     private static List<String> selectors(SortedSet<Cidr> cidrs) {
-        return cidrs.stream().map(Cidr::toString).toList();
+        return Texts.of(cidrs);
     }
 }

@@ -54,7 +54,7 @@ public record BootPacketFilter(String script) implements HostResource {
         var own = plan.resources(LocalPodCidr.class).stream().map(LocalPodCidr::cidr).toList();
         for (var from : own) {
             own.stream()
-                    .filter(to -> to.isV6() == from.isV6())
+                    .filter(from::hasFamilyOf)
                     .map(to -> filter.get(new AllowedCidrPair(from, to).key()))
                     .filter(Objects::nonNull)
                     .forEach(inputs::add);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.plan.FilterResource.CommunityCidr.Side;
@@ -54,7 +55,7 @@ final class CommunitySets {
             boolean v6 = member.cidr().isV6();
             return new CommunitySet(
                     "community_"
-                            + side.name().toLowerCase(Locale.ROOT)
+                            + EnumNames.lower(side)
                             + (v6 ? "6_" : "4_")
                             + member.community(),
                     v6);

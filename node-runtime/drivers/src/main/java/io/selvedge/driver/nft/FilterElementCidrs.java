@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
@@ -90,6 +91,6 @@ record FilterElementCidrs(List<Cidr> sides) {
     /** Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}. */
     @Override
     public String toString() {
-        return sides.stream().map(Cidr::toString).collect(Collectors.joining(" . "));
+        return Texts.join(" . ", sides);
     }
 }

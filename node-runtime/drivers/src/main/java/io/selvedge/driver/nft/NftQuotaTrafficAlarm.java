@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Backoff;
 import io.selvedge.plan.FilterResource;
@@ -81,7 +82,7 @@ public enum NftQuotaTrafficAlarm {
 
     /** Returns the name of the alarm's quota, as it appears in the kernel's notifications. */
     public String quota() {
-        return name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(this);
     }
 
     private NftTable table(@Nullable Plan plan, boolean fired) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
@@ -491,9 +492,7 @@ final class NftRules {
     }
 
     private static String unprotected(String side) {
-        return PROTECTED.stream()
-                .map(set -> "IP " + side + " != @" + set.nftName("N"))
-                .collect(Collectors.joining(" "));
+        return Texts.join(" ", PROTECTED, set -> "IP " + side + " != @" + set.nftName("N"));
     }
 
     private static void matchProtected(String verdict, List<String> lines) {

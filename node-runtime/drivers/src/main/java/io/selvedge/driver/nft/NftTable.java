@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Digests;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -161,7 +162,7 @@ public record NftTable(
 
         /** Replaces the elements of a declared set whenever the table is installed. */
         public Builder elements(String set, Collection<?> all) {
-            elements.put(set, all.stream().map(String::valueOf).toList());
+            elements.put(set, Texts.of(all));
             return this;
         }
 

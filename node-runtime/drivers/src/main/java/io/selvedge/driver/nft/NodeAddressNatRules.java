@@ -161,7 +161,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
         for (var gateway : relay.gateways()) {
             var servers =
                     relay.servers().keySet().stream()
-                            .filter(each -> each.isV6() == gateway.isV6())
+                            .filter(gateway::hasFamilyOf)
                             .toList();
             for (int i = 0; i < servers.size(); i++) {
                 var server = servers.get(i);

@@ -6,6 +6,7 @@ import static io.selvedge.model.ClusterSetAdmission.CONTROL_RANGE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_PORT;
 
+import io.selvedge.model.Texts;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostNetworkSettings;
 import java.util.ArrayList;
@@ -140,9 +141,7 @@ record OverlayRules(FixedRules fixed) {
     }
 
     private static String notToPods(String device) {
-        return POD_DEVICES.stream()
-                .map(name -> "%s != \"%s\"".formatted(device, name))
-                .collect(Collectors.joining(" "));
+        return Texts.join(" ", POD_DEVICES, name -> "%s != \"%s\"".formatted(device, name));
     }
 
     /**

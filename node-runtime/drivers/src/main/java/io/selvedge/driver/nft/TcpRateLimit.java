@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
@@ -44,7 +45,7 @@ enum TcpRateLimit {
 
     /** Returns the name, without the IP family, of the sets that track the rate per sender. */
     String set() {
-        return name().toLowerCase(Locale.ROOT);
+        return EnumNames.lower(this);
     }
 
     /**

@@ -241,7 +241,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
             var result = JSON.std.mapFrom(lines[3]);
             return result == null ? null : entry(lines[1], arguments, result, file);
         } catch (IOException invalid) {
-            LOG.atDebug().setCause(invalid).log("failed to read {}", file);
+            LOG.debug("failed to read {}", file, invalid);
             return null;
         }
     }
@@ -335,7 +335,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
                     .distinct()
                     .toList();
         } catch (IOException deleted) {
-            LOG.atDebug().setCause(deleted).log("failed to inspect the namespace {}", namespace);
+            LOG.debug("failed to inspect the namespace {}", namespace, deleted);
             return List.of();
         }
     }
@@ -399,7 +399,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
         try {
             host.run("", "nsenter", "--net=" + path, "sh", "-c", ANNOUNCE, device, mac);
         } catch (IOException deleted) {
-            LOG.atDebug().setCause(deleted).log("failed to announce the pod in {}", namespace);
+            LOG.debug("failed to announce the pod in {}", namespace, deleted);
         }
     }
 

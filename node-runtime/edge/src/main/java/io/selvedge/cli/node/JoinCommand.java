@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.model.Texts;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -122,7 +123,7 @@ public final class JoinCommand implements Callable<Integer> {
 
     private void finishSetup(JoinServerInfo endpoint, NodeGrant grant) throws IOException {
         var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
-        var roles = grant.roles().stream().map(Role::toString).collect(Collectors.joining(" "));
+        var roles = Texts.join(" ", grant.roles());
         CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 ("this host joined as node %s of fabric %s (roles: %s, fabric"

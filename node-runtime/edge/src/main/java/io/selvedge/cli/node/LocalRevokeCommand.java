@@ -64,7 +64,7 @@ public final class LocalRevokeCommand implements Callable<Integer> {
             Path file, Path socket, ConfirmationPrompt prompt, DryRunOption dryRun, PrintWriter out)
             throws IOException, InterruptedException {
         var record = read(file);
-        if (!(record.decode().map(DecodedRecord::payload).orElse(null)
+        if (!(record.decodePayload()
                         instanceof Revocation(var key, _, var owner))
                 || owner == null) {
             throw invalid(file);

@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import static io.selvedge.model.EnumNames.lower;
 
+import io.selvedge.model.Texts;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.OutputOption;
@@ -95,9 +96,7 @@ public final class LocalStatusCommand implements Callable<Integer> {
                         .row(
                                 status.node(),
                                 lower(status.health()),
-                                status.roles().stream()
-                                        .map(Role::toString)
-                                        .collect(Collectors.joining(",")),
+                                Texts.join(",", status.roles()),
                                 Objects.toString(status.site(), ""),
                                 Objects.toString(status.fabricAddress(), ""),
                                 status.inSync() ? "synced" : "outdated");

@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import static io.selvedge.model.EnumNames.lower;
 
+import io.selvedge.model.Texts;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
@@ -185,18 +186,13 @@ final class PathCheckFormatter {
                                     check.ageSeconds() == null
                                             ? ""
                                             : " (policies published %s ago)"
-                                                    .formatted(age(check.ageSeconds()))));
+                                                    .formatted(Texts.age(check.ageSeconds()))));
             var fix = check.fix();
             text.append(fix.isEmpty() ? "" : "    - %s\n".formatted(fix));
         }
         return text.toString();
     }
 
-    private static String age(long seconds) {
-        return seconds < 120
-                ? seconds + " s"
-                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
-    }
 
     private static String title(PathExplanation direction) {
         return direction.from() + " to " + direction.to();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.model.Texts;
 import com.typesafe.config.ConfigException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -27,7 +28,7 @@ public record CommandFailure(ExitCode code, String message) {
 
     public static CommandFailure of(Throwable thrown) {
         return switch (thrown) {
-            case CommandException expected -> new CommandFailure(expected.code(), text(expected));
+            case CommandException expected -> new CommandFailure(expected.code(), Texts.message(expected));
             case UncheckedIOException wrapped -> of(Objects.requireNonNull(wrapped.getCause()));
             case NoSuchFileException missing ->
                     new CommandFailure(ExitCode.NOT_FOUND, missing.getFile() + " does not exist");
@@ -42,7 +43,7 @@ public record CommandFailure(ExitCode code, String message) {
                                     + " already exists: remove it or choose another path");
             case NotDirectoryException file ->
                     new CommandFailure(ExitCode.FAILED, file.getFile() + " is not a directory");
-            case FileSystemException other -> new CommandFailure(ExitCode.FAILED, text(other));
+            case FileSystemException other -> new CommandFailure(ExitCode.FAILED, Texts.message(other));
             case FileNotFoundException missing ->
                     new CommandFailure(ExitCode.NOT_FOUND, firstLine(missing));
             case ConnectException unreachable ->
@@ -71,16 +72,13 @@ public record CommandFailure(ExitCode code, String message) {
         return failure.code().code();
     }
 
-    private static String text(Throwable thrown) {
-        return Objects.requireNonNullElse(thrown.getMessage(), thrown.toString());
-    }
 
     /**
      * Returns the first line of an exception's message. Messages from libraries often continue with
      * details that do not help users.
      */
     public static String firstLine(Throwable thrown) {
-        return text(thrown).lines().findFirst().orElse(thrown.toString());
+        return Texts.message(thrown).lines().findFirst().orElse(thrown.toString());
     }
 
     private static String bugMessage(Throwable thrown) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.model.Texts;
 import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
@@ -76,14 +77,9 @@ public record RemoteClusterTable(List<RemoteClusterReport> clusters) {
             case "down" ->
                     cluster.dataAgeSeconds() == null
                             ? "age unknown"
-                            : age(cluster.dataAgeSeconds()) + " old";
+                            : Texts.age(cluster.dataAgeSeconds()) + " old";
             default -> "";
         };
     }
 
-    private static String age(long seconds) {
-        return seconds < 120
-                ? seconds + " s"
-                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
-    }
 }

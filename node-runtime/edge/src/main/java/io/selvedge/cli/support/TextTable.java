@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -109,9 +110,7 @@ public final class TextTable {
                 .forEach(shown::row);
         counts.remove("");
         var states =
-                counts.entrySet().stream()
-                        .map(each -> each.getValue() + " " + each.getKey())
-                        .collect(Collectors.joining(", "));
+                Texts.join(", ", counts.entrySet(), each -> each.getValue() + " " + each.getKey());
         return "%s%d of %d %s are shown%s; use -o wide to list all\n"
                 .formatted(
                         shown.toCompactString(),

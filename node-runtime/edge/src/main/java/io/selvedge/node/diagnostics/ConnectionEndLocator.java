@@ -167,7 +167,7 @@ record ConnectionEndLocator(
         var settings = state.view().settings();
         return address != null
                 && settings != null
-                && contains(settings.payload().serviceCidrs(), address);
+                && address.isWithin(settings.payload().serviceCidrs());
     }
 
     /**
@@ -230,7 +230,7 @@ record ConnectionEndLocator(
 
     private boolean isInPodNetwork(IpAddress address) {
         var settings = state.view().settings();
-        return settings != null && contains(settings.payload().clusterCidrs(), address);
+        return settings != null && address.isWithin(settings.payload().clusterCidrs());
     }
 
     CloudNetwork cloud() {
@@ -242,11 +242,11 @@ record ConnectionEndLocator(
         var text = address.toString();
         var node = ConnectivityExplainer.find(state.view(), text);
         var settings = state.view().settings();
-        if (node == null && settings != null && !contains(cloud().pods(), address)) {
-            if (contains(settings.payload().serviceCidrs(), address)) {
+        if (node == null && settings != null && !address.isWithin(cloud().pods())) {
+            if (address.isWithin(settings.payload().serviceCidrs())) {
                 throw notAPod(text);
             }
-            if (contains(settings.payload().clusterCidrs(), address)
+            if (address.isWithin(settings.payload().clusterCidrs())
                     && nodeResolver.remote(state, text) == null) {
                 node = nodeResolver.node(state, text);
             }
@@ -255,7 +255,7 @@ record ConnectionEndLocator(
         var grant = node == null ? null : DiagnosticsService.grant(state, node);
         boolean foreign =
                 grant == null
-                        ? contains(cloud().pods(), address)
+                        ? address.isWithin(cloud().pods())
                         : cloud().usesForeignCni(grant)
                                 && !grant.fabricAddress().equals(address)
                                 && grant.podCidrs().stream()
@@ -319,8 +319,7 @@ record ConnectionEndLocator(
                             .filter(entry -> grant != null && entry.pod().equals(id))
                             .flatMap(entry -> entry.addresses().stream())
                             .filter(each ->
-                                    contains(
-                                            DiagnosticsService.grant(state, node).podCidrs(), each))
+                                    each.isWithin(DiagnosticsService.grant(state, node).podCidrs()))
                             .forEach(addresses::add);
                 });
         if (!addresses.isEmpty()) {
@@ -409,7 +408,4 @@ record ConnectionEndLocator(
                         .formatted(text));
     }
 
-    private static boolean contains(Collection<Cidr> cidrs, IpAddress address) {
-        return cidrs.stream().anyMatch(cidr -> cidr.contains(address));
-    }
 }

@@ -93,7 +93,7 @@ record ConnectionPolicyQuery(
     List<IpAddress> addresses() {
         for (var source : client.addresses()) {
             for (var destination : server.addresses()) {
-                if (source.isV6() == destination.isV6()) {
+                if (source.hasFamilyOf(destination)) {
                     return List.of(source, destination);
                 }
             }

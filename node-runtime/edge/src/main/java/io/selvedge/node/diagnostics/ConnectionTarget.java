@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.CrossClusterAddressResolver;
 import io.selvedge.model.TransportProtocol;
@@ -77,6 +78,6 @@ public record ConnectionTarget(String server, String port, @Nullable TransportPr
                 : (server.contains(":") ? "[" + server + "]" : server)
                         + ":"
                         + port
-                        + (protocol == null ? "" : "/" + protocol.name().toLowerCase(Locale.ROOT));
+                        + (protocol == null ? "" : "/" + EnumNames.lower(protocol));
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.Texts;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.node.status.FlightRecorder;
 import java.io.IOException;
@@ -92,9 +93,7 @@ public final class FlightRecordWriter {
      * timestamps, so the clocks of the two nodes need not agree.
      */
     static String answer(List<FlightRecorder.Event> notes) {
-        return notes.stream()
-                .map(note -> note.age() + " " + note.message().replace('\n', ' '))
-                .collect(Collectors.joining("\n"));
+        return Texts.join("\n", notes, note -> note.age() + " " + note.message().replace('\n', ' '));
     }
 
     /**

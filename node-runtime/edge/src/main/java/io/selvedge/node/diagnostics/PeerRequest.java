@@ -101,7 +101,7 @@ sealed interface PeerRequest {
         /** Returns whether the other end is on the given node, which may then send this request. */
         boolean concerns(NodeGrant node) {
             return node.fabricAddress().equals(peer())
-                    || node.podCidrs().stream().anyMatch(cidr -> cidr.contains(peer()));
+                    || peer().isWithin(node.podCidrs());
         }
     }
 

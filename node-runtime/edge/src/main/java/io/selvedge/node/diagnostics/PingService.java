@@ -144,9 +144,8 @@ final class PingService {
         var own = DiagnosticsService.grant(state, state.plan().self());
         var address = request.to();
         if (ConnectivityExplainer.find(state.view(), address.toString()) == null
-                && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))
-                && state.view().clusterSet().remoteCidrs().stream()
-                        .noneMatch(pods -> pods.contains(address))) {
+                && !address.isWithin(cloud(state).pods())
+                && !address.isWithin(state.view().clusterSet().remoteCidrs())) {
             throw new QueryException(
                     503,
                     ("%s does not know a node or pod with the address %s: the two"
@@ -196,7 +195,7 @@ final class PingService {
     /** Tests a port of another cluster from the local node. */
     PortTestReply connect(ViewAndPlan state, PeerRequest.Connect request) {
         var to = request.to();
-        if (state.view().clusterSet().remoteCidrs().stream().noneMatch(cidr -> cidr.contains(to))) {
+        if (!to.isWithin(state.view().clusterSet().remoteCidrs())) {
             throw new QueryException(503, to + " is not in another cluster");
         }
         var path = quality(state, to);
@@ -238,7 +237,7 @@ final class PingService {
         var destination = DiagnosticsService.grant(state, to);
         var sourceCidrs = DiagnosticsService.grant(state, from).podCidrs();
         return cloud(state).probeAddresses(destination).stream()
-                .filter(probe -> sourceCidrs.stream().anyMatch(own -> own.isV6() == probe.isV6()))
+                .filter(probe -> sourceCidrs.stream().anyMatch(probe::hasFamilyOf))
                 .findFirst()
                 .orElse(destination.fabricAddress());
     }

@@ -204,7 +204,7 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
         var cidrs = grant.payload().podCidrs();
         var own =
                 addresses.stream()
-                        .filter(address -> cidrs.stream().anyMatch(cidr -> cidr.contains(address)))
+                        .filter(address -> address.isWithin(cidrs))
                         .toList();
         if (!own.isEmpty()) {
             found.put(id, new KnownPod(name(node), own));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy.Direction;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +44,7 @@ public record PolicyCheckResult(
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.Texts;
 import io.selvedge.explain.PolicyDecisionText;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.EnumNames;
@@ -80,7 +81,7 @@ public final class PolicyEnforcementGaps {
                 findings.add(
                         reason.withPrefix(
                                 "network policies are not enforced on %s: "
-                                        .formatted(list(names))));
+                                        .formatted(Texts.abbreviate(names, MAX_LISTED))));
             }
         }
         switch (cloud.cni()) {
@@ -134,12 +135,4 @@ public final class PolicyEnforcementGaps {
         return messages;
     }
 
-    private static String list(List<String> names) {
-        return names.size() <= MAX_LISTED
-                ? String.join(", ", names)
-                : "%s and %d more"
-                        .formatted(
-                                String.join(", ", names.subList(0, MAX_LISTED)),
-                                names.size() - MAX_LISTED);
-    }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.Texts;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.DerivedServiceNames;
@@ -231,10 +232,10 @@ record ServiceBackendResolver(
             // A cluster IP leads only to the addresses of its own IP family.
             var addresses =
                     server.addresses().stream()
-                            .filter(each -> clusterIp == null || each.isV6() == clusterIp.isV6())
+                            .filter(each -> clusterIp == null || each.hasFamilyOf(clusterIp))
                             .filter(each ->
                                     client.addresses().stream()
-                                            .anyMatch(own -> own.isV6() == each.isV6()))
+                                            .anyMatch(each::hasFamilyOf))
                             .toList();
             if (!addresses.isEmpty()) {
                 backends.add(
@@ -282,9 +283,7 @@ record ServiceBackendResolver(
                 "specify one of the ports of Service %s with --port: %s"
                         .formatted(
                                 service.id(),
-                                service.ports().stream()
-                                        .map(port -> port.port() + "/" + port.protocol())
-                                        .collect(Collectors.joining(", "))));
+                                Texts.join(", ", service.ports(), port -> port.port() + "/" + port.protocol())));
     }
 
     /** Returns whether the Communities allow traffic between the nodes of two ends. */

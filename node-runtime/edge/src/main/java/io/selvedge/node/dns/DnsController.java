@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.dns;
 
+import io.selvedge.model.Texts;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
@@ -156,8 +157,7 @@ public final class DnsController implements AutoCloseable {
             if (plan.hasAddress(address)) {
                 listeners.add(
                         new ListenEndpoint(
-                                new InetSocketAddress(
-                                        address.toInetAddress(), ResolvConfReader.PORT),
+                                address.toSocketAddress(ResolvConfReader.PORT),
                                 false));
             }
         }
@@ -170,8 +170,7 @@ public final class DnsController implements AutoCloseable {
             open.forEach(address ->
                     listeners.add(
                             new ListenEndpoint(
-                                    new InetSocketAddress(
-                                            address.toInetAddress(), settings.externalPort()),
+                                    address.toSocketAddress(settings.externalPort()),
                                     true)));
         }
         return listeners;
@@ -239,9 +238,7 @@ public final class DnsController implements AutoCloseable {
                 "pods cannot resolve %s unless they are cached, because no upstream DNS server answers (%s)"
                         .formatted(
                                 root ? "external names" : "names in " + zone.getKey(),
-                                zone.getValue().stream()
-                                        .map(ResolvConfReader::text)
-                                        .collect(Collectors.joining(", "))),
+                                Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
                 "check these servers and the path to them, or change %s"
                         .formatted(
                                 root

@@ -223,8 +223,7 @@ public final class DnsFallbackController implements AutoCloseable {
                     now,
                     plan.listeners().stream()
                             .map(each ->
-                                    new InetSocketAddress(
-                                            each.toInetAddress(), DnsFallbackPlan.PORT))
+                                    each.toSocketAddress(DnsFallbackPlan.PORT))
                             .map(each -> new ListenEndpoint(each, false))
                             .collect(Collectors.toSet()));
         }

@@ -47,7 +47,7 @@ final class ApiServerCheck implements HostCheck {
     static @Nullable Problem check(Map<IpAddress, Integer> servers, List<IpAddress> gateways) {
         var failures = new ArrayList<String>();
         servers.forEach((address, port) -> {
-            if (gateways.stream().anyMatch(gateway -> gateway.isV6() == address.isV6())) {
+            if (gateways.stream().anyMatch(address::hasFamilyOf)) {
                 try (var socket = new Socket(Proxy.NO_PROXY)) {
                     var host = InetAddress.getByAddress(address.bytes().toArray());
                     socket.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MILLIS);

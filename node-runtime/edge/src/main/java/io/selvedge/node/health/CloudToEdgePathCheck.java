@@ -114,13 +114,13 @@ final class CloudToEdgePathCheck implements HostCheck {
                 var hop = route.nextHop();
                 var connectors =
                         prefixes.getOrDefault(to, List.of()).stream()
-                                .filter(each -> each.isV6() == to.isV6())
+                                .filter(to::hasFamilyOf)
                                 .toList();
                 if (hop != null) {
                     byHop.computeIfAbsent(hop, _ -> new ArrayList<>()).add(to);
                 } else if (!connectors.isEmpty()
                         && plan.cloud().gateways().stream()
-                                .anyMatch(it -> it.isV6() == to.isV6())) {
+                                .anyMatch(to::hasFamilyOf)) {
                     return Problem.error(
                             "pods cannot reach edges, because the cloud's CNI provides no working next hop to the connector's address %s"
                                     .formatted(connectors.getFirst()),

@@ -116,7 +116,7 @@ final class DiagnosisQueue {
                         T found = task.call();
                         result = () -> onResult.accept(found);
                     } catch (IOException | RuntimeException failed) {
-                        LOG.atWarn().setCause(failed).log("failed to run a path diagnosis");
+                        LOG.warn("failed to run a path diagnosis", failed);
                     } finally { // Also after an Error, because no other task can start until this
                         // runs.
                         var callback = result;

@@ -193,7 +193,7 @@ final class EgressCheck implements HostCheck {
             }
         }
         return targets.stream()
-                .filter(each -> fabric.stream().noneMatch(cidr -> cidr.contains(each.address())))
+                .filter(each -> !each.address().isWithin(fabric))
                 .limit(MAX_TARGETS)
                 .toList();
     }

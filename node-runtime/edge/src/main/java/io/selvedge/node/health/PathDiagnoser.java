@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
@@ -175,7 +176,7 @@ final class PathDiagnoser {
 
         String describePorts() {
             return "UDP "
-                    + ports.stream().map(String::valueOf).collect(Collectors.joining(" and "));
+                    + Texts.join(" and ", ports);
         }
     }
 
@@ -438,21 +439,18 @@ final class PathDiagnoser {
         return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
                 ? describeIkeStatus(problem, evidence)
                 : Problem.error(
-                        "no response from %s".formatted(joined(problem.ikeAddresses())),
+                        "no response from %s".formatted(Texts.join(", ", problem.ikeAddresses())),
                         "allow %s in the peer's firewall and in the network between the two nodes"
                                 .formatted(problem.describePorts()));
     }
 
-    private static String joined(Collection<IpAddress> ikeAddresses) {
-        return ikeAddresses.stream().map(String::valueOf).collect(Collectors.joining(", "));
-    }
 
     private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
         if (problem.ikeAddresses().isEmpty()) {
             return Problem.error(
                     "no packets have arrived from the peer; it is down or cannot reach this host");
         }
-        var addresses = joined(problem.ikeAddresses());
+        var addresses = Texts.join(", ", problem.ikeAddresses());
         boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
         boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
         if (ikePortOpen && natPortOpen) {

@@ -44,7 +44,7 @@ record PodAddressCheck(Path directory, HostLocalIpamLeases leases, StatusRegistr
             long leased =
                     all.stream()
                             .filter(lease ->
-                                    cidrs.stream().anyMatch(cidr -> cidr.contains(lease.address())))
+                                    lease.address().isWithin(cidrs))
                             .count();
             long left =
                     Math.max(0, cidrs.stream().mapToLong(PodAddressCheck::capacity).sum() - leased);

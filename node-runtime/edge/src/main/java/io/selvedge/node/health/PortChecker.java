@@ -82,7 +82,7 @@ final class PortChecker {
     }
 
     private void connect(Port port) throws IOException {
-        var to = new InetSocketAddress(port.address().toInetAddress(), port.number());
+        var to = port.address().toSocketAddress(port.number());
         var family =
                 port.address().isV6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET;
         if (port.tcp()) {

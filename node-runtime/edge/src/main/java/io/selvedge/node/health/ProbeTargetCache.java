@@ -55,11 +55,11 @@ final class ProbeTargetCache {
         var targets = new ArrayList<ProbeTarget>();
         for (var remote : peer.pods()) {
             plan.cloud().gateways().stream()
-                    .filter(own -> own.isV6() == remote.isV6())
+                    .filter(remote::hasFamilyOf)
                     .forEach(own ->
                             targets.add(new ProbeTarget(new ProbeSource(own, host), remote)));
             ownPods(plan)
-                    .filter(own -> own.isV6() == remote.isV6())
+                    .filter(remote::hasFamilyOf)
                     .findFirst()
                     .ifPresent(
                             own -> targets.add(new ProbeTarget(new ProbeSource(own, pod), remote)));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
@@ -108,14 +109,12 @@ final class PublishedPortCheck implements HostCheck {
         return FirewallDropExplainer.dropped(
                 "connections to a hostPort or NodePort (%s)"
                         .formatted(
-                                listed.stream()
-                                        .map(each ->
+                                Texts.join(", ", listed, each ->
                                                 "port %d/%s of pod %s"
                                                         .formatted(
                                                                 each.port(),
                                                                 each.protocolName(),
-                                                                each.pod()))
-                                        .collect(Collectors.joining(", "))),
+                                                                each.pod()))),
                 String.join(" or ", causes),
                 "accept connections with the conntrack status DNAT there, or run: " + fix);
     }

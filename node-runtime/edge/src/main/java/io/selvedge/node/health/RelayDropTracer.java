@@ -58,7 +58,7 @@ public record RelayDropTracer(CommandRunner host, ActiveProblems problems) imple
                 fault = describe(stuck, before);
             }
         } catch (IOException failed) {
-            LOG.atWarn().setCause(failed).log("failed to trace relayed packets");
+            LOG.warn("failed to trace relayed packets", failed);
         } finally {
             problems.clear(FAULT_KEY);
         }

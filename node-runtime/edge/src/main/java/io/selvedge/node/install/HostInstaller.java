@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.PodAttachmentSource;
@@ -56,7 +57,7 @@ public final class HostInstaller {
      */
     public static String bootFilter(NodeSettings settings, Path enrollment) throws IOException {
         var identity = NodeIdentity.load(enrollment);
-        var decoded = identity.records().stream().flatMap(each -> each.decode().stream()).toList();
+        var decoded = SignedRecordFilters.decoded(identity.records());
         var plan =
                 Planner.plan(
                         identity.subject(),

@@ -57,9 +57,7 @@ public final class CertificateDates {
             }
             return cached;
         } catch (IOException | GeneralSecurityException unreadable) {
-            LOG.atDebug()
-                    .setCause(unreadable)
-                    .log("failed to read the validity periods of the certificates");
+            LOG.debug("failed to read the validity periods of the certificates", unreadable);
             return new TreeMap<>();
         }
     }

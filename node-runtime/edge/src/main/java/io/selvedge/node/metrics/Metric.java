@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
+import io.selvedge.model.EnumNames;
 import java.util.List;
 import java.util.Locale;
 
@@ -219,7 +220,7 @@ enum Metric {
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT);
+            return EnumNames.lower(this);
         }
     }
 

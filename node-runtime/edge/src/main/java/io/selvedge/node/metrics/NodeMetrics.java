@@ -214,7 +214,7 @@ public record NodeMetrics(
                 drops.translatedPackets().forEach((direction, count) -> text.add(count, direction));
             }
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("failed to read the translation counters");
+            LOG.debug("failed to read the translation counters", unreadable);
         }
     }
 
@@ -225,7 +225,7 @@ public record NodeMetrics(
                     .forEach((counter, count) ->
                             dropped.put(counter.replace("_dropped", ""), count));
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("failed to read the firewall's drop counters");
+            LOG.debug("failed to read the firewall's drop counters", unreadable);
         }
         return dropped;
     }
@@ -250,9 +250,7 @@ public record NodeMetrics(
                         packets.merge(pair, count.packets(), Long::sum);
                     });
         } catch (IOException unreadable) {
-            LOG.atDebug()
-                    .setCause(unreadable)
-                    .log("failed to read the firewall's counters of denied packets");
+            LOG.debug("failed to read the firewall's counters of denied packets", unreadable);
         }
         return packets;
     }

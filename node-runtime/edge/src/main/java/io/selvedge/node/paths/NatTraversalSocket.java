@@ -86,7 +86,7 @@ final class NatTraversalSocket implements Closeable {
         try {
             channel.send(datagram, UdpChannels.of(to));
         } catch (IOException failed) {
-            LOG.atDebug().setCause(failed).log("failed to send a datagram to {}", to);
+            LOG.debug("failed to send a datagram to {}", to, failed);
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.Texts;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -243,8 +244,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                     .set(
                             "paths",
                             Problem.error(
-                                    Objects.requireNonNullElse(
-                                            failed.getMessage(), failed.toString())));
+                                    Texts.message(failed)));
         }
         var paths = controller.paths();
         long established =

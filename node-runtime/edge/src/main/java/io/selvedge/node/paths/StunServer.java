@@ -52,7 +52,7 @@ final class StunServer implements AutoCloseable {
 
     private void listen(IpAddress local) {
         try {
-            var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
+            var channel = UdpChannels.bound(local.toSocketAddress(port));
             channels.put(local, channel);
             failedAddresses.remove(local);
             DatagramListener.start(
@@ -80,7 +80,7 @@ final class StunServer implements AutoCloseable {
                 channel.send(response, from);
             }
         } catch (IOException failed) {
-            LOG.atDebug().setCause(failed).log("failed to send a STUN response to {}", from);
+            LOG.debug("failed to send a STUN response to {}", from, failed);
         }
     }
 

@@ -65,7 +65,7 @@ final class TcpEncapServer implements Closeable {
                 Thread.ofVirtual().name("ike-tcp-in").start(() -> serve(socket));
 
             } catch (IOException failed) {
-                LOG.atDebug().setCause(failed).log("failed to accept a TCP connection");
+                LOG.debug("failed to accept a TCP connection", failed);
                 LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
             }
         }

@@ -29,7 +29,7 @@ final class UdpChannels {
     }
 
     static InetSocketAddress of(IkeEndpoint endpoint) {
-        return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
+        return endpoint.address().toSocketAddress(endpoint.port());
     }
 
     static void close(@Nullable Closeable socket) {
@@ -38,7 +38,7 @@ final class UdpChannels {
                 socket.close();
             }
         } catch (IOException unclean) {
-            LOG.atDebug().setCause(unclean).log("ignoring an error while closing a socket");
+            LOG.debug("ignoring an error while closing a socket", unclean);
         }
     }
 }

@@ -86,10 +86,10 @@ public final class UdpIkeProber implements IkeProber {
         pending.put(spi, endpoint);
         try {
             var message = message(spi, endpoint.port());
-            var to = new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
+            var to = endpoint.address().toSocketAddress(endpoint.port());
             channel().send(message, to);
         } catch (IOException failed) {
-            LOG.atDebug().setCause(failed).log("failed to send an IKE probe to {}", endpoint);
+            LOG.debug("failed to send an IKE probe to {}", endpoint, failed);
         }
     }
 
@@ -100,9 +100,7 @@ public final class UdpIkeProber implements IkeProber {
                 channel.close();
             }
         } catch (IOException unclean) {
-            LOG.atDebug()
-                    .setCause(unclean)
-                    .log("ignoring an error while closing the IKE probe socket");
+            LOG.debug("ignoring an error while closing the IKE probe socket", unclean);
         }
         channel = null;
     }

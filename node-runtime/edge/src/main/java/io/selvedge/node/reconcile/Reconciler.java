@@ -107,9 +107,7 @@ public final class Reconciler {
             problems.set(stage.name(), Problem.error(message));
             return message;
         } catch (RuntimeException bug) {
-            LOG.atError()
-                    .setCause(bug)
-                    .log("unexpected exception in reconcile stage {}", stage.name());
+            LOG.error("unexpected exception in reconcile stage {}", stage.name(), bug);
             var message = "internal error, see the node's log: " + bug;
             problems.set(stage.name(), Problem.error(message));
             return message;

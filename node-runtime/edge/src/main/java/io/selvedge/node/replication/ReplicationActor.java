@@ -270,7 +270,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             // view, so that the first plan already takes the
             // local prefixes into account.
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("failed to read the host's network; will retry");
+            LOG.debug("failed to read the host's network; will retry", unreadable);
         }
         perform(replica.start(identity.records(), clock.instant(), random));
     }
@@ -531,9 +531,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
         } catch (IOException unreadable) {
             scans.failed();
-            LOG.atDebug()
-                    .setCause(unreadable)
-                    .log("failed to read the underlay addresses; will retry");
+            LOG.debug("failed to read the underlay addresses; will retry", unreadable);
             return;
         }
         handle(new ReplicaInput.UnderlayChanged(addresses));

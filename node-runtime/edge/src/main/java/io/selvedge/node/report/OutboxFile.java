@@ -105,7 +105,7 @@ public final class OutboxFile {
         try {
             disk.replace(BACKUP_NAME, out -> out.write(content));
         } catch (IOException failed) {
-            LOG.atWarn().setCause(failed).log("failed to back up the corrupt outbox");
+            LOG.warn("failed to back up the corrupt outbox", failed);
         }
     }
 

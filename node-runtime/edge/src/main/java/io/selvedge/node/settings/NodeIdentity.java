@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Payload.NodeGrant;
@@ -52,7 +53,7 @@ public record NodeIdentity(
                                 .strip());
         var keys = RecordKeyPair.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
         var records = RecordBundleFile.read(enrollment.resolve("records"));
-        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
+        var decoded = SignedRecordFilters.decoded(records);
         var view = View.of(decoded, root);
         var self = view.writerOf(keys.recordKey());
         var grant = self == null ? null : view.grant(self);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
@@ -27,11 +28,8 @@ public record PlanningFaultReporter(ActiveProblems problems) {
         if (cause == null) {
             problems.clear("plan");
         } else {
-            LOG.atError()
-                    .setCause(cause)
-                    .log(
-                            "failed to compute a plan (this node's desired network configuration) from"
-                                    + " the current records");
+            LOG.error("failed to compute a plan (this node's desired network configuration) from"
+                                    + " the current records", cause);
             problems.set(
                     "plan",
                     Problem.error(
@@ -53,9 +51,7 @@ public record PlanningFaultReporter(ActiveProblems problems) {
             return;
         }
         var overlaps =
-                prefixes.entrySet().stream()
-                        .map(each -> each.getKey() + " overlaps " + each.getValue())
-                        .collect(Collectors.joining(", "));
+                Texts.join(", ", prefixes.entrySet(), each -> each.getKey() + " overlaps " + each.getValue());
         problems.set(
                 "underlay",
                 Problem.error(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -288,8 +289,7 @@ public final class StatusRegistry {
 
     public void setPodAddresses(long used, long free) {
         podAddresses =
-                Collections.unmodifiableSortedMap(
-                        new TreeMap<>(Map.of("used", used, "free", free)));
+                Immutable.sortedMap(Map.of("used", used, "free", free));
     }
 
     /** Returns the use of the heap, or null before the first measurement. */

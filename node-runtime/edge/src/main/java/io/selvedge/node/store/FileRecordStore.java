@@ -275,9 +275,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
             rewrite();
         } catch (IOException notWritten) {
             compactAbove = 2 * files.size();
-            LOG.atWarn()
-                    .setCause(notWritten)
-                    .log("failed to compact the record store; its log will keep growing");
+            LOG.warn("failed to compact the record store; its log will keep growing", notWritten);
         }
     }
 

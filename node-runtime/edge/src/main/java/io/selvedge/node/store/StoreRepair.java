@@ -67,9 +67,7 @@ final class StoreRepair {
             try {
                 rewrite();
             } catch (IOException failed) {
-                LOG.atWarn()
-                        .setCause(failed)
-                        .log("failed to rewrite the corrupt record files; using them as they are");
+                LOG.warn("failed to rewrite the corrupt record files; using them as they are", failed);
             }
         }
         files.prepareAppend();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.driver.nft.NftElement;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NftTransaction;
@@ -256,7 +257,7 @@ final class PolicyTranslator {
         }
 
         private void addPodChain(PodChainBinding pod) {
-            var hook = pod.hook().name().toLowerCase(Locale.ROOT);
+            var hook = EnumNames.lower(pod.hook());
             var address = pod.address().bytes();
             int version = version(pod.address());
             var target = CHAIN_PREFIX + pod.chain();

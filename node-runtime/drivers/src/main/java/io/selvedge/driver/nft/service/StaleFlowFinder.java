@@ -239,7 +239,7 @@ final class StaleFlowFinder {
         if (protocol == null || gateway == null) {
             return null;
         }
-        if (baseConfig.ranges().stream().anyMatch(range -> range.contains(to))) {
+        if (to.isWithin(baseConfig.ranges())) {
             return new MatchKey(Kind.CLUSTER_IP, to, protocol, port);
         }
         var external = new MatchKey(Kind.EXTERNAL, to, protocol, port);
