@@ -489,10 +489,7 @@ public final class ConnectivityExplainer {
     }
 
     private String age(long since) {
-        long seconds = Math.max(0, context.millis() - since) / 1000;
-        return seconds < 120
-                ? seconds + " s"
-                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+        return Texts.age(Math.max(0, context.millis() - since) / 1000);
     }
 
     private static String name(TrustedPayload<NodeGrant> grant) {

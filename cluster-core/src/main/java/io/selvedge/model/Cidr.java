@@ -162,7 +162,10 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, InIp
         return addressAt(offset);
     }
 
-    /** Returns the offset of an address in this CIDR. */
+    /**
+     * Returns the offset of an address from the base address. The address must be in this prefix,
+     * and the offset must fit in a {@code long}.
+     */
     public long index(IpAddress address) {
         return blockIndex(base.bits(), address);
     }

@@ -49,8 +49,6 @@ import picocli.CommandLine.Spec;
 public final class LabCommand extends CommandGroup {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
     @Option(
             names = "--lab",
             scope = ScopeType.INHERIT,

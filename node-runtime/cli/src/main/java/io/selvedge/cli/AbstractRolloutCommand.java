@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestRollout;
 import io.selvedge.apply.ProposedManifestChange;
@@ -28,10 +29,9 @@ import picocli.CommandLine.Spec;
  * Base class for commands that change the manifests and wait until the affected nodes have applied
  * the change.
  */
-abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
-    @Mixin private DryRunOption dryRun = new DryRunOption();
+abstract sealed class AbstractRolloutCommand extends CliCommand {
+    @Mixin private ManifestSourceOptions manifests;
+    @Mixin private DryRunOption dryRun;
 
     @Option(
             names = "--timeout",
@@ -48,23 +48,22 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
     @Override
     public final Integer call() throws IOException, InterruptedException {
         var location = manifests.location();
-        var line = spec.commandLine();
+        
         var rollout =
-                new ManifestRollout(RolloutObserver.on(location.socket()), timeout, line.getErr());
+                new ManifestRollout(RolloutObserver.on(location.socket()), timeout, err());
         var proposal = proposal(location);
         if (dryRun.isSet()) {
-            line.getOut().print(Terminal.wrap(DiffCommand.text(proposal.forecast())));
+            out().print(Terminal.wrap(DiffCommand.text(proposal.forecast())));
             var details = Stream.concat(proposal.edits().stream(), proposal.notes().stream());
             return dryRun.report(
-                    line.getOut(), "would accept the change", details.toArray(String[]::new));
+                    out(), "would accept the change", details.toArray(String[]::new));
         }
         var outcome = rollout.apply(proposal);
         var next = new ArrayList<>(proposal.edits());
         next.addAll(proposal.notes());
         next.addAll(outcome.problems());
         next.add("to list the current objects, run: selvedge get");
-        CommandResultPrinter.print(line.getOut(), outcome.message(), next.toArray(String[]::new));
-        return ExitCode.DONE.code();
+        return done(outcome.message(), next);
     }
 
     /** Implements {@code selvedge apply}, which adds or replaces manifests. */

@@ -40,7 +40,6 @@ import picocli.CommandLine.Spec;
             CaRolloverCommand.class
         })
 final class AuthorityCommand extends CommandGroup {
-    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Command(
             name = "export",
@@ -68,16 +67,13 @@ final class AuthorityCommand extends CommandGroup {
         }
         var passphrase = key.passphrase();
         long rows = location.export(file, passphrase);
-        CommandResultPrinter.print(
-                out(),
-                "created and verified backup %s: %,d rows from journal %s, fabric %s"
+        return done("created and verified backup %s: %,d rows from journal %s, fabric %s"
                         .formatted(file, rows, location.journal(), location.cluster()),
                 describeSecrets(passphrase != null, location.secrets().includesCa()),
                 "store the backup on another host, so that it survives the loss of this one",
                 "to restore the backup, run: selvedge authority import "
                         + (passphrase == null ? "" : "--with-key --passphrase-file FILE ")
                         + file);
-        return 0;
     }
 
     @Command(
@@ -143,13 +139,10 @@ final class AuthorityCommand extends CommandGroup {
         }
         new AuthorityDirectory(directories.state())
                 .certify(location.recordsFile().resolveSibling(""), options.identity().grant());
-        CommandResultPrinter.print(
-                out(),
-                "node %s now has a certificate from the CA in %s"
+        return done("node %s now has a certificate from the CA in %s"
                         .formatted(location.node(), directories.state()),
                 "restart this node, then have every other node join again; see"
                         + " docs/how-to/back-up-and-restore.md");
-        return 0;
     }
 
     private static String describeSecrets(boolean withKeys, boolean includesCa) {
@@ -179,7 +172,4 @@ final class AuthorityCommand extends CommandGroup {
                 .toArray(String[]::new);
     }
 
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
 }

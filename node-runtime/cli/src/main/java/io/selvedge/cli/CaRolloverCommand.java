@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -34,13 +35,12 @@ import picocli.CommandLine.Spec;
             "Run this on the cloud node that reads the manifests:",
             "  selvedge authority rollover"
         })
-final class CaRolloverCommand implements Callable<Integer> {
+final class CaRolloverCommand extends CliCommand {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_LISTED_NODES = 10;
 
-    @Mixin private CloudNodeOptions node = new CloudNodeOptions();
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private CloudNodeOptions node;
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -52,12 +52,12 @@ final class CaRolloverCommand implements Callable<Integer> {
                         .view()
                         .grants()
                         .values();
-        var out = spec.commandLine().getOut();
+        
 
         rollover.requireTrustedBy(node.settings().enrollment());
         if (dryRun.isSet()) {
             return dryRun.report(
-                    out,
+                    out(),
                     "would %s the CA rollover, which gives %d nodes new certificates"
                             .formatted(
                                     rollover.step() == CaRollover.RolloverStep.NONE
@@ -84,21 +84,18 @@ final class CaRolloverCommand implements Callable<Integer> {
                                     granted.size(),
                                     Texts.first(pending, MAX_LISTED_NODES));
             if (!pending.isEmpty() && !line.equals(lastPrinted)) {
-                out.println(line);
-                out.flush();
+                out().println(line);
+                out().flush();
                 lastPrinted = line;
             }
             Thread.sleep(POLL_INTERVAL);
         }
-        CommandResultPrinter.print(
-                out,
-                "CA rollover complete: all nodes have certificates from the new CA"
+        return done("CA rollover complete: all nodes have certificates from the new CA"
                         + " and trust only that CA",
                 "existing backups contain the old CA; create a new backup: selvedge"
                         + " authority export --with-key FILE",
                 "existing invitations and the output of 'selvedge invite --tokens'"
                         + " refer to the old CA; create them again");
-        return ExitCode.DONE.code();
     }
 
     private static String describe(CaRollover.RolloverStep step) {

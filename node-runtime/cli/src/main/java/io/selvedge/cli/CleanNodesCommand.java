@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -23,23 +24,22 @@ import picocli.CommandLine.Spec;
                     + " the conditions and annotations again."
         },
         footer = "  selvedge clean-nodes")
-final class CleanNodesCommand implements Callable<Integer> {
-    @Mixin private KubernetesOptions kubernetes = new KubernetesOptions();
+final class CleanNodesCommand extends CliCommand {
+    @Mixin private KubernetesOptions kubernetes;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
         try (var cluster = kubernetes.connectOrUsePodAccount()) {
             if (dryRun.isSet()) {
                 return dryRun.report(
-                        spec.commandLine().getOut(),
+                        out(),
                         "would remove Selvedge's conditions and annotations from %d Nodes"
                                 .formatted(new NodeMetadataCleanup(cluster).count()));
             }
             CommandResultPrinter.print(
-                    spec.commandLine().getOut(),
+                    out(),
                     "removed Selvedge's conditions and annotations from %d Nodes"
                             .formatted(new NodeMetadataCleanup(cluster).run()));
         }

@@ -14,17 +14,17 @@ import picocli.CommandLine.Mixin;
 
 /** A subcommand of {@code selvedge cluster} that changes the cluster set. */
 abstract class ClusterSetChangeSubcommand extends ClusterSetSubcommand {
-    @Mixin DryRunOption dryRun = new DryRunOption();
+    @Mixin DryRunOption dryRun;
 
     /** Prints the result of a dry run, on standard error if the output is structured. */
     void preview(String action) {
-        var line = spec.commandLine();
-        dryRun.report(output.isStructured() ? line.getErr() : line.getOut(), action);
+        
+        dryRun.report(output.isStructured() ? err() : out(), action);
     }
 
     void leave(NodeEnrollment enrollment) throws IOException {
         var self = enrollment.authority().fabric();
-        var host = enrollment.authority().clusterSet().read().state().host();
+        var host = enrollment.authority().clusterSetState().host();
         if (dryRun.isSet() && host != null && !host.left()) {
             preview("would leave the cluster set of host " + host.name());
             return;

@@ -107,16 +107,15 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         }
         declare(location, enrollment);
         var token = invitations.invite(name, server, validity, Instant.now());
-        CloudNodeOptions.awaitJoinPort(enrollment, spec.commandLine().getErr());
-        var member = enrollment.authority().clusterSet().read().state().members().get(name);
+        CloudNodeOptions.awaitJoinPort(enrollment, err());
+        var member = enrollment.authority().clusterSetState().members().get(name);
         if (member != null && !member.removed()) {
-            warn(
-                    "%s is a member that is not connected; the cluster that uses this token replaces it"
+            printNotice("warning: " + "%s is a member that is not connected; the cluster that uses this token replaces it"
                             .formatted(name));
         }
         var until = token.invitation().expiresAt();
         output.print(
-                spec.commandLine().getOut(),
+                out(),
                 () ->
                         "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
                                 .formatted(name, Terminal.time(until), token.text()),
@@ -203,8 +202,4 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         return true;
     }
 
-    private void warn(String message) {
-        spec.commandLine().getErr().println("warning: " + message);
-        spec.commandLine().getErr().flush();
-    }
 }

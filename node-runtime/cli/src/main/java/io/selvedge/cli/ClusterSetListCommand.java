@@ -58,8 +58,8 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
             @Nullable Instant tokenExpiresAt,
             String problem) {}
 
-    @Mixin private NoHeadersOption headers = new NoHeadersOption();
-    @Mixin private WatchOption watch = new WatchOption();
+    @Mixin private NoHeadersOption headers;
+    @Mixin private WatchOption watch;
 
     @Override
     void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {

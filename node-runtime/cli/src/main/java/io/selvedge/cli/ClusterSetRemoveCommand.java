@@ -35,7 +35,7 @@ final class ClusterSetRemoveCommand extends ClusterSetChangeSubcommand {
     @Override
     void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
         var self = enrollment.authority().fabric();
-        var state = enrollment.authority().clusterSet().read().state();
+        var state = enrollment.authority().clusterSetState();
         var host = state.isMember() ? state.host() : null;
         if (name.equals(self) || (host != null && name.equals(host.name()))) {
             leave(enrollment);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -22,16 +23,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** The options and the error handling that all subcommands of {@code selvedge cluster} share. */
-abstract class ClusterSetSubcommand implements Callable<Integer> {
+abstract class ClusterSetSubcommand extends CliCommand {
     /**
      * The state of a cluster's membership in the cluster set of a host, after a command has changed
      * it.
      */
     record Output(String cluster, String host, Stage state) {}
 
-    @Mixin ManifestSourceOptions source = new ManifestSourceOptions();
-    @Mixin OutputOption output = new OutputOption();
-    @Spec CommandSpec spec = CommandSpec.create();
+    @Mixin ManifestSourceOptions source;
+    @Mixin OutputOption output;
 
     abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
             throws IOException, InterruptedException;
@@ -43,11 +43,9 @@ abstract class ClusterSetSubcommand implements Callable<Integer> {
             run(location, CloudNodeOptions.enrollment(location));
             return ExitCode.DONE.code();
         } catch (JoinRejectedException rejected) {
-            throw new CommandException(
-                    ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
+            throw new CommandException(ExitCode.REFUSED, rejected);
         } catch (ConnectException unreachable) {
-            throw new CommandException(
-                    ExitCode.UNREACHABLE, String.valueOf(unreachable.getMessage()), unreachable);
+            throw new CommandException(ExitCode.UNREACHABLE, unreachable);
         }
     }
 
@@ -61,11 +59,11 @@ abstract class ClusterSetSubcommand implements Callable<Integer> {
 
     /** Prints the new state of a membership. */
     void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
-        var out = spec.commandLine().getOut();
+        
         if (output.isStructured()) {
-            output.print(out, () -> "", () -> new Output(cluster, host, stage));
+            output.print(out(), () -> "", () -> new Output(cluster, host, stage));
         } else {
-            CommandResultPrinter.print(out, message, nextSteps);
+            CommandResultPrinter.print(out(), message, nextSteps);
         }
     }
 }

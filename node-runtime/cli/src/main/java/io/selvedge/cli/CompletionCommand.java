@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.CliCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -26,14 +28,12 @@ import picocli.CommandLine.Spec;
             "  source <(selvedge completion zsh)",
             "  source (selvedge completion fish | psub)"
         })
-final class CompletionCommand implements Runnable {
+final class CompletionCommand extends CliCommand {
     private enum Shell {
         bash,
         zsh,
         fish
     }
-
-    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Parameters(
             paramLabel = "SHELL",
@@ -41,16 +41,17 @@ final class CompletionCommand implements Runnable {
     private Shell shell = Shell.bash;
 
     @Override
-    public void run() {
-        var out = spec.commandLine().getOut();
-        out.print(
+    public Integer call() {
+        
+        out().print(
                 switch (shell) {
                     case bash ->
                             AutoComplete.bash(
                                     "selvedge", withClusterOptions(Selvedge.commandLine()));
                     case zsh, fish -> script("completion." + shell);
                 });
-        out.flush();
+        out().flush();
+return ExitCode.DONE.code();
     }
 
     private static CommandLine withClusterOptions(CommandLine line) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.node.NodeSocketClient;
@@ -38,19 +39,17 @@ import picocli.CommandLine.Spec;
                     + " port, which also works without the API server."
         },
         footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
-final class ConsoleCommand implements Callable<Integer> {
+final class ConsoleCommand extends CliCommand {
     private static final int MAX_PORT = 65_535;
     private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(5);
-
-    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
     @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
 
-    @Mixin private KubernetesOptions kubernetes = new KubernetesOptions();
+    @Mixin private KubernetesOptions kubernetes;
 
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private OutputOption output;
 
     @Option(names = "--no-browser", description = "Print the link without opening a browser.")
     private boolean noBrowser;
@@ -133,13 +132,13 @@ final class ConsoleCommand implements Callable<Integer> {
             // On the authority's host, the console has just started to listen on the default port.
             int local = freePort();
             var path = path(link);
-            var err = spec.commandLine().getErr();
+            
             try (var forward =
                             pods.portForward(
                                     pod,
                                     relay == null ? link.port() : ConsoleServer.DEFAULT_PORT,
                                     local);
-                    var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err)) {
+                    var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
                 if (!console.isReachable()) {
                     throw forwardFailure(pod.name());
                 }
@@ -234,20 +233,20 @@ final class ConsoleCommand implements Callable<Integer> {
     /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
     private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
         var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
-        var out = spec.commandLine().getOut();
+        
         if (output.isStructured()) {
 
-            output.print(out, () -> url, () -> link.withUrl(url));
+            output.print(out(), () -> url, () -> link.withUrl(url));
             return;
         }
         // These lines are not wrapped, so that they can be copied.
-        out.printf("the console of %s is at %s%n", link.node(), url);
-        out.printf(
+        out().printf("the console of %s is at %s%n", link.node(), url);
+        out().printf(
                 "  - the link works once, within %d minutes%s%n",
                 Duration.ofSeconds(link.validSeconds()).toMinutes(),
                 !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
-        Stream.of(hints).forEach(hint -> out.println("  - " + hint));
-        out.flush();
+        Stream.of(hints).forEach(hint -> out().println("  - " + hint));
+        out().flush();
     }
 
     /** Supplies the URL or file that a browser opens. */

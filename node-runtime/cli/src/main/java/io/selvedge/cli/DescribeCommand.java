@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
@@ -49,7 +50,7 @@ import picocli.CommandLine.Spec;
             "  selvedge describe tunnel edge1:edge2",
             "  selvedge describe svc till -n shop"
         })
-final class DescribeCommand implements Callable<Integer> {
+final class DescribeCommand extends CliCommand {
     private static final int MAX_EVENTS = 10;
     private static final int MAX_PRINTED_TUNNELS = 30;
 
@@ -59,9 +60,7 @@ final class DescribeCommand implements Callable<Integer> {
     /** The kinds whose problems are found by the health checks of nodes. */
     private static final Set<String> CHECKED_KINDS =
             Set.of("Node", ObjectKindNames.TUNNEL, "Community", "Pod", "Fabric");
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+    @Mixin private ManifestSourceOptions manifests;
 
     @Parameters(
             arity = "1..*",
@@ -69,7 +68,7 @@ final class DescribeCommand implements Callable<Integer> {
             description = "Objects to describe, given as for 'selvedge get'.")
     private List<String> words = List.of();
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private NamespaceOption namespace;
 
     @Option(
             names = {"-A", "--all-namespaces"},
@@ -77,8 +76,8 @@ final class DescribeCommand implements Callable<Integer> {
                     "Search all namespaces (default, unless the kubeconfig context sets one).")
     private boolean allNamespaces;
 
-    @Mixin private LabelSelectorOption labels = new LabelSelectorOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private LabelSelectorOption labels;
+    @Mixin private OutputOption output;
 
     /** The output of {@code selvedge describe -o json}. */
     record Output(List<ObjectDetails> items) {}
@@ -118,17 +117,16 @@ final class DescribeCommand implements Callable<Integer> {
         var lister = new ObjectLister(manifests.location());
         var descriptions = describeAll(lister, selectors);
         output.print(
-                spec.commandLine().getOut(),
+                out(),
                 () ->
                         Texts.join("\n\n", descriptions, DescribeCommand::text),
                 () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
-        var err = spec.commandLine().getErr();
+        
         if (descriptions.isEmpty()) {
-            err.println(
-                    "no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
+            printNotice("no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
         }
-        lister.warnings().forEach(each -> err.println(Terminal.wrap("warning: " + each)));
-        err.flush();
+        lister.warnings().forEach(each -> printNotice(Terminal.wrap("warning: " + each)));
+        
         return ExitCode.DONE.code();
     }
 

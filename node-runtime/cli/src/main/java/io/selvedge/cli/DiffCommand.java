@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -39,14 +40,12 @@ import picocli.CommandLine.Spec;
             "  selvedge diff communities.yaml --plan",
             "  selvedge diff --delete community/line-1 -o json"
         })
-final class DiffCommand implements Callable<Integer> {
+final class DiffCommand extends CliCommand {
     private static final int MAX_PRINTED_CHANGES = 100;
     private static final int MAX_PRINTED_GROUPS = 8;
+    @Mixin private ManifestSourceOptions manifests;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
-
-    @Mixin private ManifestPathArgument pathArgument = new ManifestPathArgument();
+    @Mixin private ManifestPathArgument pathArgument;
 
     @Option(
             names = "--delete",
@@ -67,7 +66,7 @@ final class DiffCommand implements Callable<Integer> {
             description = "Like --plan, but only for this node.")
     private @Nullable String only;
 
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private OutputOption output;
 
     @Override
     public Integer call() throws IOException {
@@ -94,7 +93,7 @@ final class DiffCommand implements Callable<Integer> {
                         String.join(",", each.joining()),
                         String.join(",", each.leaving())));
         output.print(
-                spec.commandLine().getOut(),
+                out(),
                 () ->
                         notes
                                 + table.toCompactString()

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.SecretDirectory;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Spec;
         footer =
                 "  selvedge enroll authority --fabric beijing --root"
                         + " /media/usb/root --to authority")
-final class EnrollAuthorityCommand implements Callable<Integer> {
+final class EnrollAuthorityCommand extends CliCommand {
     private static final Pattern FABRIC_NAME =
             Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
 
@@ -58,8 +59,7 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
                             + " cloud node that reads the manifests needs this directory.")
     private Path directory = Path.of("");
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
@@ -74,14 +74,12 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
         if (dryRun.isSet()) {
             SecretDirectory.requireAbsent(directory);
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would create authority directory %s for fabric %s"
                             .formatted(directory, fabric));
         }
         AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                "created authority directory %s for fabric %s, authorized by root key %s"
+        return done("created authority directory %s for fabric %s, authorized by root key %s"
                         .formatted(directory, fabric, signer.key()),
                 "anyone with this directory can admit and revoke nodes; keep a copy"
                         + " in secure storage",
@@ -89,6 +87,5 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
                 "next, on Kubernetes: install the Helm chart; see docs/how-to/install.md",
                 "next, without Kubernetes: selvedge enroll node --authority %s --manifests DIR --to DIR"
                         .formatted(directory));
-        return 0;
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
@@ -34,21 +35,20 @@ import picocli.CommandLine.Spec;
                     + " and then deletes the Secret."
         },
         footer = "  selvedge enroll connector cloud1")
-final class EnrollConnectorCommand implements Callable<Integer> {
+final class EnrollConnectorCommand extends CliCommand {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Parameters(paramLabel = "NODE", description = "Name of this host's Kubernetes Node.")
     private String node = "";
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var out = spec.commandLine().getOut();
+        
         if (dryRun.isSet()) {
             return dryRun.report(
-                    out,
+                    out(),
                     ("would enroll this host as %s, write %s, and move the content of the Secret"
                                     + " 'authority' to this host")
                             .formatted(node, NodeSettings.DEFAULT_FILE));
@@ -60,7 +60,7 @@ final class EnrollConnectorCommand implements Callable<Integer> {
             var lastPrinted = "";
             for (var pending = first.advance(); pending != null; pending = first.advance()) {
                 if (!pending.equals(lastPrinted)) {
-                    CommandResultPrinter.print(out, "waiting for " + pending);
+                    CommandResultPrinter.print(out(), "waiting for " + pending);
                     lastPrinted = pending;
                 }
                 Thread.sleep(POLL_INTERVAL);
@@ -71,10 +71,7 @@ final class EnrollConnectorCommand implements Callable<Integer> {
                             + "; set the Helm value cluster.apiServer to a HOST:PORT that this host reaches",
                     failed);
         }
-        CommandResultPrinter.print(
-                out,
-                "this host is enrolled as %s; its configuration is in %s"
+        return done("this host is enrolled as %s; its configuration is in %s"
                         .formatted(node, NodeSettings.DEFAULT_FILE));
-        return ExitCode.DONE.code();
     }
 }

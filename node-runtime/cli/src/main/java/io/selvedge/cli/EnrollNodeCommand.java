@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.HostCidrsInUse;
@@ -47,7 +48,7 @@ import picocli.CommandLine.Spec;
             "  selvedge enroll node edge5 --authority /var/lib/selvedge/authority \\",
             "    --manifests /etc/selvedge/intent --from /var/lib/selvedge/node --to enrolled"
         })
-final class EnrollNodeCommand implements Callable<Integer> {
+final class EnrollNodeCommand extends CliCommand {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Parameters(
@@ -105,8 +106,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
                             + " authority. Required while the authority is running.")
     private @Nullable Path from;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
@@ -188,7 +188,4 @@ final class EnrollNodeCommand implements Callable<Integer> {
                         journal == null ? "h2:" + state.resolve("journal") : journal);
     }
 
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
 }

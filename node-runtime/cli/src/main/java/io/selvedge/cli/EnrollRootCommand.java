@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.SecretDirectory;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Spec;
         name = "root",
         description = "Create the root key of a new fabric. Keep it offline, never on a node.",
         footer = "  selvedge enroll root --to /media/usb/root")
-final class EnrollRootCommand implements Callable<Integer> {
+final class EnrollRootCommand extends CliCommand {
     @Option(
             names = "--to",
             required = true,
@@ -32,21 +33,18 @@ final class EnrollRootCommand implements Callable<Integer> {
             description = "Directory to create, preferably on removable storage.")
     private Path directory = Path.of("");
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
         if (dryRun.isSet()) {
             SecretDirectory.requireAbsent(directory);
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would create the root key of a new fabric in " + directory);
         }
         var root = RootKeyDirectory.create(directory, new SecureRandom());
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                "created the root key of a new fabric in %s, with public key %s"
+        return done("created the root key of a new fabric in %s, with public key %s"
                         .formatted(directory, root.signer().key()),
                 "keep a second copy of the root key; without the root key you cannot replace a"
                         + " lost authority",
@@ -55,6 +53,5 @@ final class EnrollRootCommand implements Callable<Integer> {
                         .formatted(root.key()),
                 "next: selvedge enroll authority --fabric NAME --root %s --to DIR"
                         .formatted(directory));
-        return 0;
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.kube.FabricSupportBundle;
@@ -53,12 +54,10 @@ import picocli.CommandLine.Spec;
             "  selvedge support-bundle --to edge1.zip",
             "  selvedge support-bundle --context prod --to prod.zip"
         })
-final class FabricSupportBundleCommand implements Callable<Integer> {
+final class FabricSupportBundleCommand extends CliCommand {
     private static final int MAX_LISTED_FAILURES = 10;
-
-    @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private LabSelector lab = Selvedge.extension().labSelector();
-    @Mixin private KubernetesOptions cluster = new KubernetesOptions();
+    @Mixin private KubernetesOptions cluster;
 
     @Option(
             names = "--config",
@@ -102,13 +101,12 @@ final class FabricSupportBundleCommand implements Callable<Integer> {
         notes.add(
                 "the bundle contains the IP addresses and node names of this fabric: review it"
                         + " before you share it");
-        CommandResultPrinter.print(
-                spec.commandLine().getErr(),
+        CommandResultPrinter.print(err(),
                 to.equals("-")
                         ? "wrote a support bundle"
                         : "wrote a support bundle of %d kB to %s"
                                 .formatted(Files.size(Path.of(to)) / 1000, to),
-                notes.toArray(String[]::new));
+                notes);
         return ExitCode.DONE.code();
     }
 

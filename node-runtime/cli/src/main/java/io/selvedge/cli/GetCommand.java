@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.ExitCode;
@@ -50,7 +51,7 @@ import picocli.CommandLine.Spec;
             "  selvedge get pods,svc -n shop",
             "  selvedge get community/line-1 -o yaml"
         })
-final class GetCommand implements Callable<Integer> {
+final class GetCommand extends CliCommand {
     private enum Format {
         text,
         wide,
@@ -99,9 +100,7 @@ final class GetCommand implements Callable<Integer> {
                     object.live());
         }
     }
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+    @Mixin private ManifestSourceOptions manifests;
 
     @Parameters(
             arity = "0..*",
@@ -114,7 +113,7 @@ final class GetCommand implements Callable<Integer> {
                             + " kinds of manifests. A tunnel's name is NODE:NODE.")
     private List<String> words = List.of();
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private NamespaceOption namespace;
 
     @Option(
             names = {"-A", "--all-namespaces"},
@@ -130,10 +129,10 @@ final class GetCommand implements Callable<Integer> {
                             + " manifests in effect (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
-    @Mixin private JsonPathOption jsonPath = new JsonPathOption();
-    @Mixin private NoHeadersOption headers = new NoHeadersOption();
-    @Mixin private LabelSelectorOption labels = new LabelSelectorOption();
-    @Mixin private WatchOption watch = new WatchOption();
+    @Mixin private JsonPathOption jsonPath;
+    @Mixin private NoHeadersOption headers;
+    @Mixin private LabelSelectorOption labels;
+    @Mixin private WatchOption watch;
 
     /** The objects of the previous run of a watch, by reference; null before the first run. */
     private @Nullable Map<String, ListedObject> previous;
@@ -185,9 +184,9 @@ final class GetCommand implements Callable<Integer> {
                 .filter(warned::add)
                 .forEach(each -> notices.add("warning: " + each));
         out.flush();
-        var err = spec.commandLine().getErr();
-        notices.forEach(each -> err.println(Terminal.wrap(each)));
-        err.flush();
+        
+        notices.forEach(each -> printNotice(Terminal.wrap(each)));
+        
         return ExitCode.DONE;
     }
 

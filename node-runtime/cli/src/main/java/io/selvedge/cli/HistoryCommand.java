@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.HistoryReply.Cause;
@@ -52,14 +53,12 @@ import picocli.CommandLine.Spec;
             "  selvedge history network-policies",
             "  selvedge history shop -n default --limit 20 -o json"
         })
-final class HistoryCommand implements Callable<Integer> {
+final class HistoryCommand extends CliCommand {
     /** The longest delay of an event that following the whole fabric still shows. */
     private static final Duration LATE_EVENTS = Duration.ofMinutes(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private AuthorityClient authority = new AuthorityClient();
+    @Mixin private AuthorityClient authority;
 
     @Parameters(
             arity = "0..2",
@@ -108,9 +107,9 @@ final class HistoryCommand implements Callable<Integer> {
             description = "Keep running and print new events as they occur.")
     private boolean follow;
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private NoHeadersOption headers = new NoHeadersOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private NamespaceOption namespace;
+    @Mixin private NoHeadersOption headers;
+    @Mixin private OutputOption output;
 
     /** The highest printed sequence number of each entity. A name can refer to several entities. */
     private final Map<String, Long> printed = new HashMap<>();
@@ -167,12 +166,9 @@ final class HistoryCommand implements Callable<Integer> {
 
     private void warnIfExpired(HistoryReply answer) {
         if (answer.expiredUntil() != null) {
-            var err = spec.commandLine().getErr();
-            err.println(
-                    ("warning: the history is incomplete, because entries up to %s have expired"
+            printNotice(("warning: the history is incomplete, because entries up to %s have expired"
                                     + " (see the setting authority.audit-retention)")
                             .formatted(Terminal.time(answer.expiredUntil())));
-            err.flush();
         }
     }
 
@@ -191,7 +187,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     /** Prints the events of a response that have not been printed yet. */
     private void show(HistoryReply answer, boolean first) throws IOException {
-        var out = spec.commandLine().getOut();
+        
 
         var entries =
                 answer.entries().stream()
@@ -202,13 +198,13 @@ final class HistoryCommand implements Callable<Integer> {
                         .toList();
         if (follow && output.isStructured()) {
             for (var entry : entries) {
-                out.print(output.streamItem(entry));
+                out().print(output.streamItem(entry));
             }
-            out.flush();
+            out().flush();
         } else {
             var shown = entries.stream().filter(entry -> all || !isInternal(entry)).toList();
             output.print(
-                    out,
+                    out(),
                     () -> first ? headers.format(table(shown, names.isEmpty())) : lines(shown),
                     () -> answer);
         }

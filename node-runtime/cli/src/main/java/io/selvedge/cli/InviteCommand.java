@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
@@ -52,10 +53,10 @@ import picocli.CommandLine.Spec;
                     + " account tokens:",
             "  selvedge invite --tokens"
         })
-final class InviteCommand implements Callable<Integer> {
+final class InviteCommand extends CliCommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    @Mixin private CloudNodeOptions node = new CloudNodeOptions();
+    @Mixin private CloudNodeOptions node;
 
     @Parameters(
             arity = "0..*",
@@ -89,8 +90,7 @@ final class InviteCommand implements Callable<Integer> {
                             + " again.")
     private boolean tokens;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -106,10 +106,7 @@ final class InviteCommand implements Callable<Integer> {
             return printTokenJoinCommand(settings, enrollment);
         }
         invite(settings, enrollment);
-        spec.commandLine()
-                .getErr()
-                .println("waiting for the hosts to join; Ctrl-C leaves the invitations valid");
-        spec.commandLine().getErr().flush();
+        printNotice("waiting for the hosts to join; Ctrl-C leaves the invitations valid");
         boolean allJoined = true;
         var waiting = new TreeSet<>(names);
         while (!waiting.isEmpty()) {
@@ -193,7 +190,7 @@ final class InviteCommand implements Callable<Integer> {
             invitations.add(issuer.invite(name, time, Instant.now()));
         }
         // Wait before printing the invitations, so that no host connects too early.
-        CloudNodeOptions.awaitJoinPort(enrollment, spec.commandLine().getErr());
+        CloudNodeOptions.awaitJoinPort(enrollment, err());
         for (var invitation : invitations) {
             out().printf(
                             "the invitation for %s is valid until %s; run this on"
@@ -235,7 +232,4 @@ final class InviteCommand implements Callable<Integer> {
                         .formatted(name, invited.usedBy(), name);
     }
 
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ObjectKindNames;
@@ -172,7 +173,7 @@ final class KubernetesCommandRouter {
                 return code;
             } finally {
                 if (invited != null && code != 0) {
-                    var _ = client.send("DELETE", invited, null);
+                    client.delete(invited);
                     root.getErr().println("deleted the Cluster object again");
                 }
             }
@@ -206,7 +207,7 @@ final class KubernetesCommandRouter {
         }
         boolean translate =
                 parsed.matchedOptionValue(ClusterSetInviteCommand.TRANSLATE_OPTION, false);
-        if (client.send("GET", path + "/" + name, null) instanceof ObjectNode existing) {
+        if (client.get(path + "/" + name) instanceof ObjectNode existing) {
             if (translate && !existing.at("/spec/translateCIDRs").asBoolean()) {
                 existing.withObject("/spec").put("translateCIDRs", true);
                 var _ = client.send("PUT", path + "/" + name, existing);
@@ -214,9 +215,7 @@ final class KubernetesCommandRouter {
             }
             return null;
         }
-        var cluster = KubeApiClient.JSON.createObjectNode();
-        cluster.put("apiVersion", IntentObjectKind.CLUSTER.apiVersion()).put("kind", "Cluster");
-        cluster.putObject("metadata").put("name", name);
+        var cluster = KubeObjects.create(IntentObjectKind.CLUSTER, name);
         if (translate) {
             cluster.putObject("spec").put("translateCIDRs", true);
         }

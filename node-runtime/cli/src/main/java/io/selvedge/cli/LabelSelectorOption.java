@@ -28,8 +28,7 @@ final class LabelSelectorOption {
         try {
             parsed = LabelSelector.parse(selector);
         } catch (IllegalArgumentException invalid) {
-            throw new CommandException(
-                    ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
+            throw new CommandException(ExitCode.USAGE, invalid);
         }
         var labels =
                 lister.declared().stream()

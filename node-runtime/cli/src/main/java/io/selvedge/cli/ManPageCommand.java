@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Spec;
         name = "man",
         description = "Generate a man page for each command.",
         footer = "  selvedge man --to /usr/local/share/man/man1")
-final class ManPageCommand implements Callable<Integer> {
+final class ManPageCommand extends CliCommand {
     @Option(
             names = "--to",
             required = true,
@@ -31,16 +32,11 @@ final class ManPageCommand implements Callable<Integer> {
             description = "Output directory. It is created if it does not exist.")
     private Path directory = Path.of("");
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException {
         int pages = write(Selvedge.commandLine());
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                "wrote %d man pages to %s".formatted(pages, directory),
+        return done("wrote %d man pages to %s".formatted(pages, directory),
                 "start with: man selvedge");
-        return ExitCode.DONE.code();
     }
 
     private int write(CommandLine command) throws IOException {

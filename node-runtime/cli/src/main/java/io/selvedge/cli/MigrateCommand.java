@@ -47,8 +47,6 @@ import picocli.CommandLine.Spec;
 final class MigrateCommand extends CommandGroup {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
     @Option(
             names = "--kubeconfig",
             scope = ScopeType.INHERIT,
@@ -184,7 +182,7 @@ final class MigrateCommand extends CommandGroup {
                 new ProgressPoller(
                         POLL_INTERVAL,
                         timeout,
-                        line -> CommandResultPrinter.print(spec.commandLine().getErr(), line));
+                        line -> CommandResultPrinter.print(err(), line));
         while (true) {
             var pending = back ? fabEdge.pollRollback(node) : fabEdge.pollMigration(node);
             if (pending == null) {
@@ -234,7 +232,4 @@ final class MigrateCommand extends CommandGroup {
         return new KubernetesOptions(kubeconfig, context).connectOrUsePodAccount();
     }
 
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
 }

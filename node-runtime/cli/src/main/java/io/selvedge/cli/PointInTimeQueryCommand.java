@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.cli.node.LocalStatusCommand;
 import io.selvedge.cli.support.CommandException;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Spec;
  * Base class for commands that show the state of the fabric, either now or at a past time given
  * with {@code --at}.
  */
-abstract class PointInTimeQueryCommand<R extends Record> implements Callable<Integer> {
+abstract class PointInTimeQueryCommand<R extends Record> extends CliCommand {
     /** The longest time to wait for an authority that has just started. */
     static final Duration STARTUP_WAIT = Duration.ofSeconds(5);
 
@@ -43,9 +44,7 @@ abstract class PointInTimeQueryCommand<R extends Record> implements Callable<Int
     private final Class<R> reply;
     private final Duration startupWait;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Mixin private AuthorityClient authority = new AuthorityClient();
+    @Mixin private AuthorityClient authority;
 
     @Option(
             names = "--at",
@@ -56,8 +55,8 @@ abstract class PointInTimeQueryCommand<R extends Record> implements Callable<Int
                             + " 14:00, 10m (ago).")
     private @Nullable String at;
 
-    @Mixin private OutputOption output = new OutputOption();
-    @Mixin private WatchOption watch = new WatchOption();
+    @Mixin private OutputOption output;
+    @Mixin private WatchOption watch;
 
     /** Creates a command that queries the given API path. */
     PointInTimeQueryCommand(String path, Class<R> reply, Duration startupWait) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
@@ -38,8 +39,8 @@ import picocli.CommandLine.Spec;
             "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node \\",
             "    --new-key --root-key /media/usb/root/root.key"
         })
-final class RebuildJournalCommand implements Callable<Integer> {
-    @Mixin private AuthorityOptions options = new AuthorityOptions();
+final class RebuildJournalCommand extends CliCommand {
+    @Mixin private AuthorityOptions options;
 
     @Option(
             names = "--from",
@@ -81,8 +82,7 @@ final class RebuildJournalCommand implements Callable<Integer> {
                             + " authority key.")
     private @Nullable Path rootKey;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
@@ -181,7 +181,4 @@ final class RebuildJournalCommand implements Callable<Integer> {
                         + " selvedge authority retire");
     }
 
-    private PrintWriter out() {
-        return spec.commandLine().getOut();
-    }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
@@ -35,10 +36,10 @@ import picocli.CommandLine.Spec;
             "  selvedge authority retire --config /etc/selvedge/node.conf \\",
             "    --root-key /media/usb/root/root.key"
         })
-final class RetireAuthorityCommand implements Callable<Integer> {
+final class RetireAuthorityCommand extends CliCommand {
     private static final int MAX_LISTED_NODES = 10;
 
-    @Mixin private AuthorityOptions options = new AuthorityOptions();
+    @Mixin private AuthorityOptions options;
 
     @Option(
             names = "--authority",
@@ -62,8 +63,7 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                             + " Those nodes will lose their tunnels.")
     private boolean force;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
@@ -77,17 +77,14 @@ final class RetireAuthorityCommand implements Callable<Integer> {
         requireSafeToRetire(location, retirement);
         if (dryRun.isSet()) {
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would add the revocation of authority %s to %s"
                             .formatted(key, location.recordsFile()));
         }
         rebuilder.saveRetirement(retirement);
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                "updated %s with the revocation of authority %s"
+        return done("updated %s with the revocation of authority %s"
                         .formatted(location.recordsFile(), key),
                 "restart this node to distribute the revocation to the other nodes");
-        return 0;
     }
 
     private void requireSafeToRetire(AuthorityStorage location, AuthorityKeyRevocation retirement) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
@@ -55,10 +56,10 @@ import picocli.CommandLine.Spec;
             "  selvedge revoke edge9 --prepare edge9.revocation",
             "  selvedge revoke --from edge9.revocation"
         })
-final class RevokeCommand implements Callable<Integer> {
-    @Mixin private CloudNodeOptions node = new CloudNodeOptions();
+final class RevokeCommand extends CliCommand {
+    @Mixin private CloudNodeOptions node;
 
-    @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
+    @Mixin private ConfirmationPrompt prompt;
 
     @Parameters(
             arity = "0..1",
@@ -78,15 +79,14 @@ final class RevokeCommand implements Callable<Integer> {
     @Option(names = "--from", paramLabel = "FILE", description = LocalRevokeCommand.FROM_HELP)
     private @Nullable Path from;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         requireOneTarget();
         if (from != null) {
             return LocalRevokeCommand.apply(
-                    from, node.socket(), prompt, dryRun, spec.commandLine().getOut());
+                    from, node.socket(), prompt, dryRun, out());
         }
         var enrollment = node.enrollment();
         var records = node.runningAuthority().storedRecords();
@@ -105,27 +105,21 @@ final class RevokeCommand implements Callable<Integer> {
         }
         if (dryRun.isSet()) {
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would permanently revoke the keys and invitations of " + name);
         }
         prompt.confirm("permanently revoke the keys of " + name);
         var key =
                 enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
         if (key == null) {
-            CommandResultPrinter.print(
-                    spec.commandLine().getOut(),
-                    "%s has no valid keys to revoke; any pending invitation was canceled"
+            return done("%s has no valid keys to revoke; any pending invitation was canceled"
                             .formatted(name),
                     "to let a host join under this name, run: selvedge invite " + name);
-            return ExitCode.DONE.code();
         }
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                ("revoked key %.8s of %s; each node disconnects from %s when it"
+        return done(("revoked key %.8s of %s; each node disconnects from %s when it"
                                 + " receives the revocation")
                         .formatted(key, name, name),
-                nextSteps(target).toArray(String[]::new));
-        return ExitCode.DONE.code();
+                nextSteps(target));
     }
 
     /** Asks for confirmation on the workstation, before the command is forwarded to a pod. */
@@ -158,9 +152,9 @@ final class RevokeCommand implements Callable<Integer> {
                     "%s has no valid keys; let it join, and then prepare its revocation"
                             .formatted(name));
         }
-        var out = spec.commandLine().getOut();
+        
         if (dryRun.isSet()) {
-            return dryRun.report(out, "would write a revocation of %s to %s".formatted(name, file));
+            return dryRun.report(out(), "would write a revocation of %s to %s".formatted(name, file));
         }
         int code =
                 AtomicPrivateFileWriter.create(
@@ -170,7 +164,7 @@ final class RevokeCommand implements Callable<Integer> {
                             return ExitCode.DONE.code();
                         });
         CommandResultPrinter.print(
-                out,
+                out(),
                 "prepared a revocation of %s in %s; the node is not revoked yet"
                         .formatted(name, file),
                 "keep the file private, because root on any node can use it to revoke " + name,
@@ -209,8 +203,7 @@ final class RevokeCommand implements Callable<Integer> {
                                 node.settings().socket(), RevocationReceiver.request(revocation));
             }
         } catch (IOException | CommandException failed) {
-            spec.commandLine()
-                    .getErr()
+            err()
                     .println(
                             "warning: the revocation must wait for the authority: "
                                     + failed.getMessage());

@@ -116,7 +116,7 @@ public final class Selvedge {
             local |= LOCAL_TARGETS.contains(name);
             node |= name.equals("--node");
         }
-        if (isPlugin()) {
+        if (KubernetesOptions.isPlugin()) {
             return true;
         }
         return !local
@@ -131,9 +131,6 @@ public final class Selvedge {
                         || !new KubernetesOptions().files().isEmpty());
     }
 
-    private static boolean isPlugin() {
-        return "kubectl-selvedge".equals(System.getProperty("selvedge.program"));
-    }
 
     /**
      * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
@@ -167,7 +164,7 @@ public final class Selvedge {
         if (!forCluster) {
             extension.customizeHelp(line);
         }
-        if (isPlugin()) {
+        if (KubernetesOptions.isPlugin()) {
             usePluginSynopsis(line);
         }
         return line;

@@ -62,7 +62,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
 
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
-    @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
+    @Mixin private HealthWaitOptions healthWait;
 
     private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
 

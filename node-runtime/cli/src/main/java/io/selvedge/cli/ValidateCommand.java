@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.ValidationResult;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -28,21 +29,20 @@ import picocli.CommandLine.Spec;
             "  selvedge validate examples/demo",
             "  selvedge validate communities.yaml --config /etc/selvedge/node.conf"
         })
-final class ValidateCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+final class ValidateCommand extends CliCommand {
+    @Mixin private ManifestSourceOptions manifests;
 
-    @Mixin private ManifestPathArgument pathArgument = new ManifestPathArgument();
+    @Mixin private ManifestPathArgument pathArgument;
 
     @Override
     public Integer call() throws IOException {
         var validation = validation();
-        var out = spec.commandLine().getOut();
-        validation.errors().forEach(out::println);
+        
+        validation.errors().forEach(out()::println);
         if (validation.errors().isEmpty()) {
-            out.println(validation.successMessage());
+            out().println(validation.successMessage());
         }
-        CommandResultPrinter.printNextSteps(out, validation.notes().toArray(String[]::new));
+        CommandResultPrinter.printNextSteps(out(), validation.notes().toArray(String[]::new));
         return (validation.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 

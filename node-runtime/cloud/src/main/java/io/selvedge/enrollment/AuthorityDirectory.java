@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
@@ -204,6 +205,11 @@ public record AuthorityDirectory(Path path) {
     /** Returns the store of the clusters that this cluster has joined or admitted. */
     public ClusterSetStore clusterSet() {
         return ClusterSetStore.in(path);
+    }
+
+    /** Reads the current state from the {@link #clusterSet} store. */
+    public ClusterSetState clusterSetState() throws IOException {
+        return clusterSet().read().state();
     }
 
     /** Returns the store of this authority's invitations. */

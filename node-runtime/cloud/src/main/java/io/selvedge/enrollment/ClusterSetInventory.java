@@ -37,7 +37,7 @@ public final class ClusterSetInventory {
             throws IOException {
         this.enrollment = enrollment;
         this.invitations = new ClusterSetTokenManager(enrollment.authority());
-        this.state = enrollment.authority().clusterSet().read().state();
+        this.state = enrollment.authority().clusterSetState();
         this.intent = intent;
         this.view = view;
         this.self = intent.fabric().cluster();

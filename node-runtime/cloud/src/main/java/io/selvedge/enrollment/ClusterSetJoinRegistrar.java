@@ -67,7 +67,7 @@ final class ClusterSetJoinRegistrar {
         int generation;
         try (var _ = authority.lock()) {
             register(request, profile, intent, own);
-            generation = authority.clusterSet().read().state().generation(cluster);
+            generation = authority.clusterSetState().generation(cluster);
         }
         // An earlier admission is not enough, because its removal may still be published.
         var published =
@@ -125,7 +125,7 @@ final class ClusterSetJoinRegistrar {
         var cluster = request.cluster();
         var token = invitation(request);
         var host = authority.fabric();
-        var state = own.update(host, authority.clusterSet().read().state());
+        var state = own.update(host, authority.clusterSetState());
         if (token.usedBy() != null) {
             var member = state.members().get(cluster);
             if (token.hasJoined()

@@ -57,7 +57,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
         var authority = enrollment.authority();
         requireUsable(token);
         var intent = enrollment.effectiveIntent();
-        var stored = authority.clusterSet().read().state();
+        var stored = authority.clusterSetState();
         var own =
                 PublishedAuthorityRecords.await(
                         enrollment,
@@ -119,7 +119,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
     public boolean leave() throws IOException {
         var authority = enrollment.authority();
         try (var _ = authority.lock()) {
-            var host = authority.clusterSet().read().state().host();
+            var host = authority.clusterSetState().host();
             if (host == null || host.left()) {
                 return false;
             }
@@ -166,7 +166,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
                                             : "run 'selvedge cluster invite %s' on host %s"
                                                     .formatted(self, token.host())));
         }
-        var state = enrollment.authority().clusterSet().read().state();
+        var state = enrollment.authority().clusterSetState();
         if (!state.activeMembers().isEmpty()) {
             throw new JoinRejectedException(
                     "this cluster is the host of %s, and a host cannot join another cluster set; first run 'selvedge cluster remove' for each member"

@@ -64,7 +64,7 @@ public record ClusterSetTokenManager(AuthorityDirectory authority) {
                     "the validity of a cluster token must be positive and at most %d days"
                             .formatted(MAX_VALIDITY.toDays()));
         }
-        requireNotMember(authority.clusterSet().read().state());
+        requireNotMember(authority.clusterSetState());
     }
 
     static void requireNotMember(ClusterSetState state) throws JoinRejectedException {
@@ -99,7 +99,7 @@ public record ClusterSetTokenManager(AuthorityDirectory authority) {
     public @Nullable ClusterSetToken inviteUnlessMember(
             String cluster, JoinServerInfo server, Instant now) throws IOException {
         try (var _ = authority.lock()) {
-            var member = authority.clusterSet().read().state().members().get(cluster);
+            var member = authority.clusterSetState().members().get(cluster);
             return member == null || member.removed() ? issue(cluster, server, null, now) : null;
         }
     }
@@ -158,7 +158,7 @@ public record ClusterSetTokenManager(AuthorityDirectory authority) {
         ClusterSetJoinRequest.requireName(cluster);
         try (var _ = authority.lock()) {
             boolean invited = delete(cluster);
-            var member = authority.clusterSet().read().state().members().get(cluster);
+            var member = authority.clusterSetState().members().get(cluster);
             if (member == null || member.removed()) {
                 return invited;
             }

@@ -79,12 +79,12 @@ public record SecretDirectory(Path target) {
     public void finish() throws IOException {
         try (var files = Files.list(stagingDir())) {
             for (var file : files.toList()) {
-                force(file);
+                AtomicFile.sync(file);
             }
         }
-        force(stagingDir());
+        AtomicFile.sync(stagingDir());
         Files.move(stagingDir(), target, StandardCopyOption.ATOMIC_MOVE);
-        force(parent());
+        AtomicFile.sync(parent());
     }
 
     private Path parent() {
@@ -92,9 +92,4 @@ public record SecretDirectory(Path target) {
                 target.toAbsolutePath().getParent(), "the target directory has no parent");
     }
 
-    private static void force(Path path) throws IOException {
-        try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
-    }
 }

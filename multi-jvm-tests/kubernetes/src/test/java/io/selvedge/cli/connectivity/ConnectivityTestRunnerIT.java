@@ -5,6 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
@@ -126,7 +127,7 @@ class ConnectivityTestRunnerIT {
     }
 
     private void createNode(String name, String ready) throws IOException {
-        var node = ProbeKubernetesObjects.named("v1", "Node", name);
+        var node = KubeObjects.create("v1", "Node", name);
         node.withArray("/status/conditions").addObject().put("type", "Ready").put("status", ready);
         var _ = client.send("POST", "/api/v1/nodes", node);
     }
@@ -181,8 +182,8 @@ class ConnectivityTestRunnerIT {
     private void start(ObjectNode pod) throws IOException {
         var namespace = NAMESPACES + "/" + pod.at("/metadata/namespace").asText();
         client.list(namespace + "/secrets")
-                .forEach(secret -> secrets.add(KubeApiClient.name(secret)));
-        var arguments = ConnectivityTestInputs.texts(pod.at("/spec/containers/0/args"));
+                .forEach(secret -> secrets.add(KubeObjects.name(secret)));
+        var arguments = KubeObjects.texts(pod.at("/spec/containers/0/args"));
         var status = pod.withObject("status");
         var state =
                 status.withArray("containerStatuses")
@@ -196,7 +197,7 @@ class ConnectivityTestRunnerIT {
                     "10.244.0."
                             + (1
                                     + Integer.parseInt(
-                                            KubeApiClient.name(pod).substring("echo-".length())));
+                                            KubeObjects.name(pod).substring("echo-".length())));
             status.put("podIP", address).withArray("podIPs").addObject().put("ip", address);
             state.putObject("running");
         } else {
@@ -220,7 +221,7 @@ class ConnectivityTestRunnerIT {
         var _ =
                 client.send(
                         "PUT",
-                        "%s/pods/%s/status".formatted(namespace, KubeApiClient.name(pod)),
+                        "%s/pods/%s/status".formatted(namespace, KubeObjects.name(pod)),
                         pod);
         if (state.has("waiting")) {
             nanoClock.addAndGet(TIMEOUT.toNanos());
@@ -236,7 +237,7 @@ class ConnectivityTestRunnerIT {
     }
 
     private void createNamespace(String name, Instant heartbeat) throws IOException {
-        var namespace = ProbeKubernetesObjects.named("v1", "Namespace", name);
+        var namespace = KubeObjects.create("v1", "Namespace", name);
         namespace.withObject("/metadata/labels").put(ConnectivityNamespace.LABEL, "true");
         namespace
                 .withObject("/metadata/annotations")
@@ -253,7 +254,7 @@ class ConnectivityTestRunnerIT {
     private List<String> activeNamespaces() throws IOException {
         return client.list(NAMESPACES + "?labelSelector=" + ConnectivityNamespace.LABEL).stream()
                 .filter(namespace -> !namespace.path("metadata").has("deletionTimestamp"))
-                .map(KubeApiClient::name)
+                .map(KubeObjects::name)
                 .toList();
     }
 }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
+import io.selvedge.cli.support.CliCommand;
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandException;
@@ -49,12 +51,10 @@ public final class ConnectivityCommand extends CommandGroup {
                 "  selvedge connectivity test --nodes cloud1,edge7 --test pod,mtu",
                 "  selvedge connectivity test --remote-context shanghai --junit-file report.xml"
             })
-    static final class RunTest implements Callable<Integer> {
+    static final class RunTest extends CliCommand {
         private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
-
-        @Spec private CommandSpec spec = CommandSpec.create();
-        @Mixin private KubernetesOptions cluster = new KubernetesOptions();
-        @Mixin private OutputOption output = new OutputOption();
+        @Mixin private KubernetesOptions cluster;
+        @Mixin private OutputOption output;
 
         @Option(
                 names = "--test",
@@ -98,7 +98,7 @@ public final class ConnectivityCommand extends CommandGroup {
                 description = "Also write the results to this file as JUnit XML.")
         private @Nullable Path junitFile;
 
-        @Mixin private DryRunOption dryRunOption = new DryRunOption();
+        @Mixin private DryRunOption dryRunOption;
 
         @Override
         public Integer call() throws IOException {
@@ -138,7 +138,7 @@ public final class ConnectivityCommand extends CommandGroup {
                                                 targets,
                                                 timeout,
                                                 System::nanoTime,
-                                                this::progress)
+                                                this::printNotice)
                                         .run();
                 var program = new ArrayList<>(cluster.arguments());
                 program.addFirst(KubernetesOptions.program());
@@ -148,7 +148,7 @@ public final class ConnectivityCommand extends CommandGroup {
                                 nodes.isEmpty() ? own.facts().unavailable() : Map.of(),
                                 String.join(" ", program),
                                 Duration.ofNanos(System.nanoTime() - start));
-                output.print(spec.commandLine().getOut(), report::text, report::document);
+                output.print(out(), report::text, report::document);
                 if (junitFile != null) {
                     Files.writeString(junitFile, report.junit());
                 }
@@ -160,7 +160,7 @@ public final class ConnectivityCommand extends CommandGroup {
                 throws IOException {
             var agents = new AgentPodClient(client);
             var fabric = agents.fabric();
-            progress("reading the topology of " + KubeApiClient.name(fabric));
+            printNotice("reading the topology of " + KubeObjects.name(fabric));
             var status = agents.selvedge(agents.authority(), "status", "-o", "json");
             if (status.exitCode() != 0) {
                 throw new CommandException(
@@ -185,10 +185,5 @@ public final class ConnectivityCommand extends CommandGroup {
                             remote));
         }
 
-        private void progress(String line) {
-            var err = spec.commandLine().getErr();
-            err.println(line);
-            err.flush();
-        }
     }
 }

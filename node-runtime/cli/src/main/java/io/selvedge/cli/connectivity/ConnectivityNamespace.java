@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.kube.AgentPodClient;
@@ -63,18 +64,18 @@ final class ConnectivityNamespace {
         deleteAbandoned();
         create(
                 "serviceaccounts",
-                ProbeKubernetesObjects.named(
+                KubeObjects.create(
                         "v1", "ServiceAccount", ProbeKubernetesObjects.ACCOUNT));
         for (var secret : pullSecrets) {
             try {
                 var original =
-                        get(
+                        client.get(
                                 "%s/%s/secrets/%s"
                                         .formatted(NAMESPACES, AgentPodClient.NAMESPACE, secret));
                 if (original.isMissingNode()) {
                     throw new IOException("the Secret does not exist");
                 }
-                var copy = ProbeKubernetesObjects.named("v1", "Secret", secret);
+                var copy = KubeObjects.create("v1", "Secret", secret);
                 copy.set("type", original.path("type"));
                 copy.set("data", original.path("data"));
                 create("secrets", copy);
@@ -90,7 +91,7 @@ final class ConnectivityNamespace {
         if (deleted) {
             throw new IOException("interrupted");
         }
-        var namespace = ProbeKubernetesObjects.named("v1", "Namespace", name);
+        var namespace = KubeObjects.create("v1", "Namespace", name);
         namespace
                 .withObject("/metadata/labels")
                 .put(LABEL, "true")
@@ -115,7 +116,7 @@ final class ConnectivityNamespace {
     Map<String, JsonNode> pods() throws IOException {
         renewHeartbeat();
         var pods = new HashMap<String, JsonNode>();
-        client.list(path(name) + "/pods").forEach(pod -> pods.put(KubeApiClient.name(pod), pod));
+        client.list(path(name) + "/pods").forEach(pod -> pods.put(KubeObjects.name(pod), pod));
         return pods;
     }
 
@@ -124,7 +125,7 @@ final class ConnectivityNamespace {
         if (now.isBefore(lastHeartbeat.plus(HEARTBEAT_INTERVAL))) {
             return;
         }
-        if (!(get(path(name)) instanceof ObjectNode namespace) || isTerminating(namespace)) {
+        if (!(client.get(path(name)) instanceof ObjectNode namespace) || KubeObjects.isTerminating(namespace)) {
             throw new CommandException(
                     ExitCode.FAILED,
                     "the namespace %s was deleted during the test".formatted(name));
@@ -143,11 +144,11 @@ final class ConnectivityNamespace {
     void deleteAbandoned() {
         try {
             for (var other : client.list(NAMESPACES + "?labelSelector=" + LABEL + "%3Dtrue")) {
-                var otherName = KubeApiClient.name(other);
+                var otherName = KubeObjects.name(other);
                 if (otherName.startsWith(PREFIX)
                         && !otherName.equals(name)
                         && heartbeat(other).plus(HEARTBEAT_TIMEOUT).isBefore(serverTime())) {
-                    if (!isTerminating(other)) {
+                    if (!KubeObjects.isTerminating(other)) {
                         progress.accept(
                                 "deleting the namespace %s of an aborted test"
                                         .formatted(otherName));
@@ -188,7 +189,7 @@ final class ConnectivityNamespace {
     void awaitDeletion() {
         long deadline = nanoClock.getAsLong() + DELETION_TIMEOUT.toNanos();
         try {
-            while (!get(path(name)).isMissingNode()) {
+            while (!client.get(path(name)).isMissingNode()) {
                 if (nanoClock.getAsLong() - deadline > 0) {
                     for (var pod : client.list(path(name) + "/pods")) {
                         forceDelete(name, pod);
@@ -211,15 +212,15 @@ final class ConnectivityNamespace {
      * they would keep the namespace until the node returns.
      */
     private void remove(String namespace) throws IOException {
-        if (!isTerminating(get(path(namespace)))) {
-            var _ = client.send("DELETE", path(namespace), null);
+        if (!KubeObjects.isTerminating(client.get(path(namespace)))) {
+            client.delete(path(namespace));
         }
         try {
-            var _ = client.send("DELETE", path(namespace) + "/pods", null);
+            client.delete(path(namespace) + "/pods");
             for (var pod : client.list(path(namespace) + "/pods")) {
                 var node = pod.at("/spec/nodeName").asText();
                 if (client.list("/api/v1/nodes?fieldSelector=metadata.name%3D" + node).stream()
-                        .noneMatch(ConnectivityTestInputs::isReady)) {
+                        .noneMatch(each -> KubeObjects.isTrue(each, "Ready"))) {
                     forceDelete(namespace, pod);
                 }
             }
@@ -229,29 +230,23 @@ final class ConnectivityNamespace {
     }
 
     private void forceDelete(String namespace, JsonNode pod) throws IOException {
-        var path = "%s/pods/%s".formatted(path(namespace), KubeApiClient.name(pod));
-        var _ = client.send("DELETE", path + "?gracePeriodSeconds=0", null);
+        var path = "%s/pods/%s".formatted(path(namespace), KubeObjects.name(pod));
+        client.delete(path + "?gracePeriodSeconds=0");
     }
 
     private static Instant heartbeat(JsonNode namespace) {
         try {
-            return Instant.parse(namespace.at("/metadata/annotations").path(HEARTBEAT).asText());
+            return Instant.parse(KubeObjects.annotation(namespace, HEARTBEAT));
         } catch (DateTimeParseException absent) {
             return Instant.parse(namespace.at("/metadata/creationTimestamp").asText());
         }
     }
 
-    private static boolean isTerminating(JsonNode namespace) {
-        return namespace.path("metadata").has("deletionTimestamp");
-    }
 
     private Instant serverTime() {
         return createdAt.plusNanos(nanoClock.getAsLong() - createdAtNanos);
     }
 
-    private JsonNode get(String path) throws IOException {
-        return client.send("GET", path, null);
-    }
 
     private static String path(String namespace) {
         return NAMESPACES + "/" + namespace;

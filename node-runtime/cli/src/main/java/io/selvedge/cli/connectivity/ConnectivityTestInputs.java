@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.kube.client.KubeApiClient;
@@ -91,14 +92,14 @@ record ConnectivityTestInputs(
             Map<String, String> images,
             @Nullable String image,
             boolean remote) {
-        var cluster = KubeApiClient.name(fabric);
+        var cluster = KubeObjects.name(fabric);
         var spec = fabric.path("spec");
         var objects = new HashMap<String, JsonNode>();
-        nodes.forEach(node -> objects.put(KubeApiClient.name(node), node));
+        nodes.forEach(node -> objects.put(KubeObjects.name(node), node));
         var communities = new HashMap<String, Set<String>>();
         for (var community : status.path("communities")) {
             var name = community.path("name").asText();
-            for (var member : texts(community.path("members"))) {
+            for (var member : KubeObjects.texts(community.path("members"))) {
                 communities
                         .computeIfAbsent(member, _ -> new TreeSet<>())
                         .add(name.contains("/") ? name : cluster + "/" + name);
@@ -114,7 +115,7 @@ record ConnectivityTestInputs(
             if (obstacle.isEmpty() && !node.hasNonNull("health") && !images.containsKey(name)) {
                 obstacle = "Selvedge has never run on it";
             }
-            var roles = Set.copyOf(texts(node.path("roles")));
+            var roles = Set.copyOf(KubeObjects.texts(node.path("roles")));
             boolean edge = roles.contains("edge");
             if (object == null || !obstacle.isEmpty()) {
                 unavailable.put(name, obstacle);
@@ -123,7 +124,7 @@ record ConnectivityTestInputs(
                 }
                 continue;
             }
-            var access = object.at("/metadata/labels").path(CLOUD_ACCESS).asText();
+            var access = KubeObjects.label(object, CLOUD_ACCESS);
             hosts.add(
                     new TestNode(
                             cluster,
@@ -151,7 +152,7 @@ record ConnectivityTestInputs(
                 spec.path("cloudCNI").asText(),
                 spec.path("connectors").size(),
                 spec.at("/networkPolicy/enabled").asBoolean(!policyDefault.equals("disabled")),
-                texts(spec.at("/workloads/imagePullSecrets")));
+                KubeObjects.texts(spec.at("/workloads/imagePullSecrets")));
     }
 
     /** Returns the reason why nothing enforces policies on a node, or an empty string. */
@@ -165,21 +166,12 @@ record ConnectivityTestInputs(
     }
 
     private static String obstacle(JsonNode node) {
-        if (!isReady(node)) {
+        if (!KubeObjects.isTrue(node, "Ready")) {
             return "its Node is not Ready";
         }
         return node.at("/spec/unschedulable").asBoolean() ? "it is cordoned" : "";
     }
 
-    static boolean isReady(JsonNode node) {
-        for (var condition : node.at("/status/conditions")) {
-            if (condition.path("type").asText().equals("Ready")
-                    && condition.path("status").asText().equals("True")) {
-                return true;
-            }
-        }
-        return false;
-    }
 
     private static List<Tunnel> tunnels(JsonNode status) {
         var tunnels = new ArrayList<Tunnel>();
@@ -212,9 +204,4 @@ record ConnectivityTestInputs(
         return clusters;
     }
 
-    static List<String> texts(JsonNode array) {
-        var texts = new ArrayList<String>();
-        array.forEach(each -> texts.add(each.asText()));
-        return texts;
-    }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
@@ -125,7 +126,7 @@ final class ConnectivityTestRunner {
                 namespace.create("services", ProbeKubernetesObjects.service(name, true));
                 var service =
                         namespace.create("services", ProbeKubernetesObjects.service(name, false));
-                addresses = ConnectivityTestInputs.texts(service.at("/spec/clusterIPs"));
+                addresses = KubeObjects.texts(service.at("/spec/clusterIPs"));
             }
             clusterIps.put(new PodRef(host, name), addresses);
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
@@ -27,15 +28,6 @@ final class ProbeKubernetesObjects {
 
     private ProbeKubernetesObjects() {}
 
-    static ObjectNode named(String apiVersion, String kind, String name) {
-        var object =
-                KubeApiClient.JSON
-                        .createObjectNode()
-                        .put("apiVersion", apiVersion)
-                        .put("kind", kind);
-        object.putObject("metadata").put("name", name);
-        return object;
-    }
 
     static ObjectNode server(
             String name, TestNode host, List<String> pullSecrets, Duration lifetime) {
@@ -106,7 +98,7 @@ final class ProbeKubernetesObjects {
     }
 
     static ObjectNode service(String server, boolean headless) {
-        var service = named("v1", "Service", headless ? server + "-headless" : server);
+        var service = KubeObjects.create("v1", "Service", headless ? server + "-headless" : server);
         var spec = service.putObject("spec").put("ipFamilyPolicy", "PreferDualStack");
         spec.putObject("selector").put("server", server);
         for (var protocol : List.of("TCP", "UDP")) {
@@ -138,7 +130,7 @@ final class ProbeKubernetesObjects {
     }
 
     private static ObjectNode policy(String name, int port) {
-        var policy = named("networking.k8s.io/v1", "NetworkPolicy", name);
+        var policy = KubeObjects.create("networking.k8s.io/v1", "NetworkPolicy", name);
         policy.withObject("/spec/podSelector/matchLabels").put("role", "server");
         policy.withArray("/spec/policyTypes").add("Ingress");
         var ports = policy.withArray("/spec/ingress").addObject().putArray("ports");
@@ -154,7 +146,7 @@ final class ProbeKubernetesObjects {
             List<String> pullSecrets,
             Duration lifetime,
             List<String> arguments) {
-        var pod = named("v1", "Pod", name);
+        var pod = KubeObjects.create("v1", "Pod", name);
         var spec =
                 pod.putObject("spec")
                         .put("nodeName", host.name())

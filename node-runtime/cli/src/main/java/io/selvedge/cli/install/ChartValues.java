@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -50,7 +51,7 @@ final class ChartValues {
     }
 
     List<String> list(String path) {
-        return KubernetesClusterFacts.texts(get(path));
+        return KubeObjects.texts(get(path));
     }
 
     boolean has(String path) {

@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
@@ -19,8 +20,8 @@ record DaemonSetPlacement(JsonNode daemonSet) {
     /** Returns whether the DaemonSet runs on a Node once that Node has the edge label. */
     boolean runsOnEdge(JsonNode node) {
         var labels = JSON.createObjectNode().put(NodeManifestParser.EDGE, "");
-        KubernetesClusterFacts.labels(node).forEachEntry(labels::set);
-        var fields = JSON.createObjectNode().put("metadata.name", KubeApiClient.name(node));
+        KubeObjects.labels(node).forEachEntry(labels::set);
+        var fields = JSON.createObjectNode().put("metadata.name", KubeObjects.name(node));
         var terms = daemonSet.at(REQUIRED + "/nodeSelectorTerms");
         return daemonSet
                         .at(POD + "/nodeSelector")
@@ -102,8 +103,8 @@ record DaemonSetPlacement(JsonNode daemonSet) {
         }
         return "kubectl -n %s patch daemonset %s --type=merge -p '%s'"
                 .formatted(
-                        KubernetesClusterFacts.namespace(daemonSet),
-                        KubeApiClient.name(daemonSet),
+                        KubeObjects.namespace(daemonSet),
+                        KubeObjects.name(daemonSet),
                         patch());
     }
 }

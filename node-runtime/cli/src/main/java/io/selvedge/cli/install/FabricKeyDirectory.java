@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.support.CommandException;
@@ -53,7 +54,7 @@ record FabricKeyDirectory(Path directory) {
         var cleanup = facts.named("DaemonSet", "uninstall");
         return facts.hasFabricRun()
                 || !facts.keyRecord().isMissingNode()
-                || (KubernetesClusterFacts.namespace(cleanup).equals("selvedge")
+                || (KubeObjects.namespace(cleanup).equals("selvedge")
                         && !isPurging(cleanup));
     }
 
@@ -82,7 +83,7 @@ record FabricKeyDirectory(Path directory) {
 
     /** Returns the record of the keys. The root public key is empty if it is unknown. */
     static ObjectNode record(String fabric, String node, String root) {
-        var record = InstallKubernetesClient.object("v1", "ConfigMap", "kube-system/" + RECORD);
+        var record = KubeObjects.create("v1", "ConfigMap", "kube-system/" + RECORD);
         record.putObject("data").put("fabric", fabric).put("node", node).put("root", root);
         return record;
     }
@@ -168,7 +169,7 @@ record FabricKeyDirectory(Path directory) {
     boolean areUnusedIn(KubernetesClusterFacts facts) throws IOException {
         var own = root();
         return facts.all("DaemonSet").stream()
-                .filter(set -> KubernetesClusterFacts.namespace(set).equals("selvedge"))
+                .filter(set -> KubeObjects.namespace(set).equals("selvedge"))
                 .flatMap(set -> set.at("/spec/template/spec/containers/0/env").valueStream())
                 .anyMatch(each ->
                         each.path("name").asText().equals("SELVEDGE_ROOT")
@@ -182,7 +183,7 @@ record FabricKeyDirectory(Path directory) {
 
     /** Returns the Secret that delivers the authority's keys. It never contains the root key. */
     ObjectNode secret() throws IOException {
-        var secret = InstallKubernetesClient.object("v1", "Secret", "selvedge/authority");
+        var secret = KubeObjects.create("v1", "Secret", "selvedge/authority");
         for (var file : FirstConnectorSetup.FILES) {
             secret.withObject("/data")
                     .put(

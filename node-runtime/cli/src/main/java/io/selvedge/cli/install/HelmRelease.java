@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -70,7 +71,7 @@ record HelmRelease(List<Revision> revisions) {
                 var release = JSON.readTree(json);
                 revisions.add(
                         new Revision(
-                                KubeApiClient.name(secret),
+                                KubeObjects.name(secret),
                                 release.path("version").asInt(),
                                 release.at("/info/status").asText(),
                                 release.at("/chart/metadata/appVersion").asText(),

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
@@ -138,7 +139,7 @@ final class HelmReleaseSteps implements AutoCloseable {
 
     private void renewLease() {
         var lease =
-                InstallKubernetesClient.object(
+                KubeObjects.create(
                         "coordination.k8s.io/v1", "Lease", "selvedge/" + LEASE);
         var microTime = new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
         lease.putObject("spec").put("renewTime", microTime.format(Instant.now()));
@@ -270,10 +271,10 @@ final class HelmReleaseSteps implements AutoCloseable {
         for (var crd : crds) {
             var path =
                     "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                            + KubeApiClient.name(crd);
+                            + KubeObjects.name(crd);
             await(() ->
                     new InstallProgress(
-                            KubernetesClusterFacts.isTrue(cluster.get(path), "Established"),
+                            KubeObjects.isTrue(cluster.get(path), "Established"),
                             "applying the CRDs",
                             List.of(),
                             List.of()));
@@ -376,10 +377,9 @@ final class HelmReleaseSteps implements AutoCloseable {
                     out, "started the " + change, "to follow it, run 'selvedge rollout'");
         } else {
             var progress = awaitRollout();
-            CommandResultPrinter.print(
-                    out,
+            CommandResultPrinter.print(out,
                     "finished the %s: %s".formatted(change, progress.summary()),
-                    progress.notes().toArray(String[]::new));
+                    progress.notes());
         }
     }
 

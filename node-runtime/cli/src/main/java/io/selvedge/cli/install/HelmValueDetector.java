@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
@@ -160,12 +161,12 @@ final class HelmValueDetector {
         }
         if (nodes.stream()
                 .anyMatch(node ->
-                        KubernetesClusterFacts.labels(node).has("openyurt.io/is-edge-worker"))) {
+                        KubeObjects.labels(node).has("openyurt.io/is-edge-worker"))) {
             return "openyurt";
         }
         if (nodes.stream()
                 .anyMatch(node ->
-                        KubernetesClusterFacts.labels(node).has("superedge.io/node-edge"))) {
+                        KubeObjects.labels(node).has("superedge.io/node-edge"))) {
             return "superedge";
         }
         return facts.version().contains("k3s") ? "k3s" : "none";
@@ -181,7 +182,7 @@ final class HelmValueDetector {
     }
 
     private void detectName() {
-        values.detect("cluster.name", KubeApiClient.name(facts.fabric()), "the existing Fabric");
+        values.detect("cluster.name", KubeObjects.name(facts.fabric()), "the existing Fabric");
         values.detect(
                 "cluster.name",
                 facts.keyRecord().path("fabric").asText(),
@@ -226,7 +227,7 @@ final class HelmValueDetector {
         for (var cni : List.of("flannel", "calico")) {
             facts.cniDaemonSets(cni)
                     .forEach(
-                            set -> values.detect(CNI, cni, "DaemonSet " + KubeApiClient.name(set)));
+                            set -> values.detect(CNI, cni, "DaemonSet " + KubeObjects.name(set)));
         }
         if (isK3s(framework) && !facts.k3sFlag("flannel-backend").equals("none")) {
             values.detect(CNI, "flannel", "the built-in Flannel of k3s");
@@ -239,11 +240,11 @@ final class HelmValueDetector {
             problems.add(
                     ("the cluster runs the CNI plugin %s, but cloud nodes can keep only Flannel or Calico:"
                                     + " remove the plugin, or pass --cni if it is not in use")
-                            .formatted(KubeApiClient.name(unsupported.getFirst())));
+                            .formatted(KubeObjects.name(unsupported.getFirst())));
         } else if (!FabricKeyDirectory.isInCluster(facts)
                 && facts.nodes().stream()
                         .anyMatch(node ->
-                                !isEdge(node) && KubernetesClusterFacts.isTrue(node, "Ready"))) {
+                                !isEdge(node) && KubeObjects.isTrue(node, "Ready"))) {
             // A kubelet is Ready only if its host has a CNI configuration.
             problems.add(
                     "the cloud nodes have a CNI plugin that was not recognized: pass --cni flannel,"
@@ -281,7 +282,7 @@ final class HelmValueDetector {
                 SERVICE_CIDRS,
                 facts.all("ServiceCIDR").stream()
                         .flatMap(each ->
-                                KubernetesClusterFacts.texts(each.at("/spec/cidrs")).stream())
+                                KubeObjects.texts(each.at("/spec/cidrs")).stream())
                         .distinct()
                         .toList(),
                 "the ServiceCIDR objects");
@@ -321,7 +322,7 @@ final class HelmValueDetector {
         return facts.all("IPPool").stream()
                 .filter(pool -> !pool.at("/spec/disabled").asBoolean())
                 .filter(pool -> {
-                    var uses = KubernetesClusterFacts.texts(pool.at("/spec/allowedUses"));
+                    var uses = KubeObjects.texts(pool.at("/spec/allowedUses"));
                     return uses.isEmpty() || uses.contains("Workload");
                 })
                 .toList();
@@ -364,7 +365,7 @@ final class HelmValueDetector {
     }
 
     private static boolean isEdge(JsonNode node) {
-        var labels = KubernetesClusterFacts.labels(node);
+        var labels = KubeObjects.labels(node);
         return labels.has(EDGE)
                 || hasKubelet(node, "kubeedge")
                 || labels.path("openyurt.io/is-edge-worker").asText().equals("true")
@@ -381,8 +382,8 @@ final class HelmValueDetector {
             }
         }
         for (var node : facts.nodes()) {
-            var name = KubeApiClient.name(node);
-            if (KubernetesClusterFacts.labels(node).has(EDGE)
+            var name = KubeObjects.name(node);
+            if (KubeObjects.labels(node).has(EDGE)
                     || named.contains(name)
                     || (isEdge(node) && !hasCloudRole(node))) {
                 edges.add(name);
@@ -393,12 +394,12 @@ final class HelmValueDetector {
 
     private static boolean hasCloudRole(JsonNode node) {
         return Stream.of(CONNECTOR, NodeManifestParser.AUTHORITY, NodeManifestParser.CLOUD_AGENT)
-                .anyMatch(KubernetesClusterFacts.labels(node)::has);
+                .anyMatch(KubeObjects.labels(node)::has);
     }
 
     private List<ObjectNode> cloudNodes() {
         return facts.nodes().stream()
-                .filter(node -> !edges.contains(KubeApiClient.name(node)))
+                .filter(node -> !edges.contains(KubeObjects.name(node)))
                 .toList();
     }
 
@@ -424,15 +425,15 @@ final class HelmValueDetector {
                         .toList();
         var candidates =
                 cloudNodes().stream()
-                        .filter(node -> !fabEdge.contains(KubeApiClient.name(node)))
+                        .filter(node -> !fabEdge.contains(KubeObjects.name(node)))
                         .filter(node ->
-                                !KubeApiClient.name(node)
+                                !KubeObjects.name(node)
                                         .equals(values.text("cluster.authorityNode")))
                         .toList();
         detectOnly(
                 path,
                 candidates,
-                node -> KubernetesClusterFacts.labels(node).has(CONNECTOR),
+                node -> KubeObjects.labels(node).has(CONNECTOR),
                 "the label " + CONNECTOR);
         if (candidates.size() == 1) {
             detectOnly(path, candidates, this::isKnownCloudNode, "the only cloud node");
@@ -495,7 +496,7 @@ final class HelmValueDetector {
     private static List<String> publicAddresses(JsonNode node) {
         var declared =
                 KubernetesClusterFacts.split(
-                        KubernetesClusterFacts.annotation(
+                        KubeObjects.annotation(
                                 node, "fabedge.io/node-public-addresses"));
         var external = KubernetesClusterFacts.addresses(node, "ExternalIP");
         if (!declared.isEmpty() || !external.isEmpty()) {
@@ -512,8 +513,8 @@ final class HelmValueDetector {
         var candidates =
                 cloudNodes().stream()
                         .filter(node ->
-                                !KubernetesClusterFacts.labels(node).has(CONNECTOR)
-                                        && !labels.containsKey(KubeApiClient.name(node)))
+                                !KubeObjects.labels(node).has(CONNECTOR)
+                                        && !labels.containsKey(KubeObjects.name(node)))
                         .toList();
         var option = "--authority-node NODE" + oneOf(candidates);
         if (choices.needsAuthorityNode()) {
@@ -523,7 +524,7 @@ final class HelmValueDetector {
             detectOnly(
                     path,
                     candidates,
-                    node -> KubernetesClusterFacts.labels(node).has(NodeManifestParser.AUTHORITY),
+                    node -> KubeObjects.labels(node).has(NodeManifestParser.AUTHORITY),
                     "the label " + NodeManifestParser.AUTHORITY);
             if (candidates.size() == 1) {
                 detectOnly(path, candidates, this::isKnownCloudNode, "the only other cloud node");
@@ -537,7 +538,7 @@ final class HelmValueDetector {
         }
         var name = values.text(path);
         if (!name.isEmpty() && exists(name, path)) {
-            if (candidates.stream().noneMatch(node -> KubeApiClient.name(node).equals(name))) {
+            if (candidates.stream().noneMatch(node -> KubeObjects.name(node).equals(name))) {
                 problems.add(
                         "the authority's node %s is an edge or a connector: pass %s"
                                 .formatted(name, option));
@@ -555,7 +556,7 @@ final class HelmValueDetector {
                                         pod.at("/spec/nodeName")
                                                 .asText()
                                                 .equals(authorityNode(values)))
-                                .anyMatch(pod -> KubeApiClient.name(pod).startsWith("kube-proxy"))
+                                .anyMatch(pod -> KubeObjects.name(pod).startsWith("kube-proxy"))
                         || (isK3s(framework)
                                 && !facts.k3sFlag("disable-kube-proxy").equals("true"));
         if (hasProxy || facts.hasFabricRun()) {
@@ -608,13 +609,13 @@ final class HelmValueDetector {
                 cloudNodes().stream()
                         .filter(node ->
                                 !hasCloudRole(node)
-                                        && !labels.containsKey(KubeApiClient.name(node)))
+                                        && !labels.containsKey(KubeObjects.name(node)))
                         .toList();
-        var names = others.stream().map(KubeApiClient::name).toList();
+        var names = others.stream().map(KubeObjects::name).toList();
         var workers =
                 others.stream()
                         .filter(node -> !KubernetesClusterFacts.isControlPlane(node))
-                        .map(KubeApiClient::name)
+                        .map(KubeObjects::name)
                         .toList();
         if (others.isEmpty() || !values.has(CNI)) {
             return;
@@ -654,7 +655,7 @@ final class HelmValueDetector {
             String path, List<ObjectNode> nodes, Predicate<JsonNode> test, String source) {
         var matching = nodes.stream().filter(test).toList();
         if (matching.size() == 1) {
-            values.detect(path, KubeApiClient.name(matching.getFirst()), source);
+            values.detect(path, KubeObjects.name(matching.getFirst()), source);
         }
     }
 
@@ -663,7 +664,7 @@ final class HelmValueDetector {
                 ? " after you have added such a node"
                 : " with one of "
                         + KubernetesClusterFacts.summarize(
-                                nodes.stream().map(KubeApiClient::name).toList());
+                                nodes.stream().map(KubeObjects::name).toList());
     }
 
     private void label(String node, String label) {
@@ -673,7 +674,7 @@ final class HelmValueDetector {
                 isConnector
                         && (choices.needsAuthorityNode()
                                 || !values.text("cluster.authorityNode").isEmpty());
-        var present = KubernetesClusterFacts.labels(facts.named("Node", node)).path(label);
+        var present = KubeObjects.labels(facts.named("Node", node)).path(label);
         boolean isAgentNow = present.asText().equals(NodeManifestParser.AS_AGENT);
         if (present.isMissingNode()
                 || (isAgent != isAgentNow

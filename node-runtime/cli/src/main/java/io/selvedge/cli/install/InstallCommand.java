@@ -4,6 +4,8 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
+import io.selvedge.cli.support.CliCommand;
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.support.CommandException;
@@ -41,8 +43,8 @@ import picocli.CommandLine.Spec;
             "  selvedge install --registry registry.example/selvedge --dry-run",
             "  selvedge install --registry registry.example/selvedge --token-file token"
         })
-public final class InstallCommand implements Callable<Integer> {
-    @Mixin private HelmValueOptions given = new HelmValueOptions();
+public final class InstallCommand extends CliCommand {
+    @Mixin private HelmValueOptions given;
 
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the fabric.")
     private @Nullable String name;
@@ -137,9 +139,7 @@ public final class InstallCommand implements Callable<Integer> {
                     "Add a node affinity that keeps the CNI plugin and kube-proxy off the edges. This restarts their pods.")
     private boolean patchDaemonSets;
 
-    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
-
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private HelmReleaseOptions options;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -147,19 +147,19 @@ public final class InstallCommand implements Callable<Integer> {
         requireChoice("--framework", framework, "kubeedge", "openyurt", "superedge", "k3s", "none");
         requireChoice("--profile", profile, "production");
         var givenToken = readToken();
-        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
+        try (var session = new HelmReleaseSteps(options, err())) {
             var release = session.readRelease();
             var facts = session.cluster().readFacts();
             requireSameVersion(release, session.chart());
             if (!options.dryRun.isSet()
                     && !facts.fabric().isMissingNode()
-                    && !KubernetesClusterFacts.annotation(
+                    && !KubeObjects.annotation(
                                     facts.fabric(), "meta.helm.sh/release-name")
                             .equals("selvedge")) {
                 throw new CommandException(
                         ExitCode.FAILED,
                         "the Fabric %s does not belong to the Helm release selvedge: manage it with the tool that created it, for which --dry-run prints the values"
-                                .formatted(KubeApiClient.name(facts.fabric())));
+                                .formatted(KubeObjects.name(facts.fabric())));
             }
             var values = session.values(release, given);
             applyOptions(values);
@@ -181,8 +181,8 @@ public final class InstallCommand implements Callable<Integer> {
             boolean willPatch = patchDaemonSets && !options.dryRun.isSet();
             var failed = session.report(checks.run(session.probe(plan.edges()), willPatch), given);
             if (options.dryRun.isSet()) {
-                spec.commandLine().getOut().print(values.toYaml());
-                spec.commandLine().getOut().flush();
+                out().print(values.toYaml());
+                out().flush();
                 printManualSteps(session, facts, plan);
                 HelmReleaseSteps.requirePassed(failed);
                 return ExitCode.DONE.code();
@@ -210,7 +210,7 @@ public final class InstallCommand implements Callable<Integer> {
             }
             if (clusterToken != null) {
                 var secret =
-                        InstallKubernetesClient.object("v1", "Secret", "selvedge/cluster-token");
+                        KubeObjects.create("v1", "Secret", "selvedge/cluster-token");
                 secret.putObject("stringData").put("token", clusterToken.text());
                 session.cluster().apply(secret);
             }
@@ -411,7 +411,7 @@ public final class InstallCommand implements Callable<Integer> {
             var patch = JSON.createObjectNode();
             patch.withObject("/metadata/labels").put(label[0], label[1]);
             cluster.patch(
-                    InstallKubernetesClient.object("v1", "Node", each.getKey()),
+                    KubeObjects.create("v1", "Node", each.getKey()),
                     PatchType.JSON_MERGE,
                     patch);
             session.print("labeled %s %s".formatted(each.getKey(), each.getValue()));
@@ -421,12 +421,12 @@ public final class InstallCommand implements Callable<Integer> {
                 cluster.patch(set.daemonSet(), PatchType.JSON_MERGE, set.patch());
                 session.print(
                         "excluded the edges from the DaemonSet "
-                                + KubeApiClient.name(set.daemonSet()));
+                                + KubeObjects.name(set.daemonSet()));
             }
         }
-        if (!KubernetesClusterFacts.labels(facts.named("Namespace", "selvedge"))
+        if (!KubeObjects.labels(facts.named("Namespace", "selvedge"))
                 .has(PreflightChecks.ENFORCE_LABEL)) {
-            var namespace = InstallKubernetesClient.object("v1", "Namespace", "selvedge");
+            var namespace = KubeObjects.create("v1", "Namespace", "selvedge");
             namespace
                     .withObject("/metadata/labels")
                     .put(PreflightChecks.ENFORCE_LABEL, "privileged");
@@ -494,10 +494,9 @@ public final class InstallCommand implements Callable<Integer> {
                     "restart the pods that ran on the edges before, so that they attach to the new network");
         }
         next.add("to test the network, run 'selvedge connectivity test'");
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
+        CommandResultPrinter.print(out(),
                 "Selvedge %s is installed as the fabric %s; %s"
                         .formatted(session.chart().appVersion(), plan.name(), state),
-                next.toArray(String[]::new));
+                next);
     }
 }

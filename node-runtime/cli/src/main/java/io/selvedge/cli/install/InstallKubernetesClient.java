@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
@@ -126,9 +127,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                 if (!KubernetesClusterFacts.hostPorts(pod.path("spec")).isEmpty()
                         || PreflightChecks.isFabEdgeConnector(pod)
                         || AgentPod.isMirror(pod)
-                        || KubernetesClusterFacts.labels(pod)
-                                .path("tier")
-                                .asText()
+                        || KubeObjects.label(pod, "tier")
                                 .equals("control-plane")) {
                     objects.add(((ObjectNode) pod).put("kind", "Pod"));
                 }
@@ -151,7 +150,7 @@ record InstallKubernetesClient(KubeApiClient client) {
             objects.addAll(client.list(path));
         }
         objects.removeIf(
-                each -> each.path("kind").asText().equals("Pod") && AgentPod.isMirror(each));
+                each -> KubeObjects.kind(each).equals("Pod") && AgentPod.isMirror(each));
         return new KubernetesClusterFacts("", "", "", objects);
     }
 
@@ -174,7 +173,7 @@ record InstallKubernetesClient(KubeApiClient client) {
         var denied = new ArrayList<String>();
         for (var permission : PERMISSIONS) {
             var parts = permission.split("/", -1);
-            var review = object("authorization.k8s.io/v1", "SelfSubjectAccessReview", "");
+            var review = KubeObjects.create("authorization.k8s.io/v1", "SelfSubjectAccessReview", "");
             review.withObject("/spec/resourceAttributes")
                     .put("verb", parts[0])
                     .put("group", parts[1])
@@ -206,7 +205,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                 return config.isObject()
                         && servers.put(
                                         node,
-                                        KubernetesClusterFacts.texts(config.path("clusterDNS")))
+                                        KubeObjects.texts(config.path("clusterDNS")))
                                 == null;
             });
         }
@@ -221,26 +220,14 @@ record InstallKubernetesClient(KubeApiClient client) {
     }
 
     JsonNode get(String path) throws IOException {
-        return client.send("GET", path, null);
+        return client.get(path);
     }
 
     /** Deletes an object if it exists. */
     void delete(String path) throws IOException {
-        client.send("DELETE", path, null);
+        client.delete(path);
     }
 
-    /**
-     * Returns a new object with only its type and its name, which may be {@code NAMESPACE/NAME}.
-     */
-    static ObjectNode object(String apiVersion, String kind, String name) {
-        var object = JSON.createObjectNode().put("apiVersion", apiVersion).put("kind", kind);
-        int slash = name.indexOf('/');
-        var metadata = object.putObject("metadata").put("name", name.substring(slash + 1));
-        if (slash > 0) {
-            metadata.put("namespace", name.substring(0, slash));
-        }
-        return object;
-    }
 
     /** Creates or updates an object with a server-side apply. */
     void apply(JsonNode object) throws IOException {
@@ -252,11 +239,11 @@ record InstallKubernetesClient(KubeApiClient client) {
     }
 
     private void write(JsonNode object, SingleObjectWrite request) throws IOException {
-        var namespace = KubernetesClusterFacts.namespace(object);
+        var namespace = KubeObjects.namespace(object);
         var kind =
                 new ObjectKind(
                         object.path("apiVersion").asText(),
-                        object.path("kind").asText(),
+                        KubeObjects.kind(object),
                         namespace.isEmpty() ? null : namespace);
         try {
             var _ = request.send(client.resource(kind, object));
@@ -265,7 +252,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                     "failed to write the %s %s: %s"
                             .formatted(
                                     kind.kindName(),
-                                    KubeApiClient.name(object),
+                                    KubeObjects.name(object),
                                     KubeApiConnectionConfig.describe(
                                             failed,
                                             "use the kubeconfig of a cluster administrator")),

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -32,17 +33,17 @@ record InstallProgress(
         var ready =
                 facts.all("Pod").stream()
                         .filter(pod ->
-                                KubernetesClusterFacts.labels(pod).has("selvedge.io/placement"))
+                                KubeObjects.labels(pod).has("selvedge.io/placement"))
                         .filter(pod ->
-                                KubernetesClusterFacts.isTrue(pod, "Ready")
-                                        && !pod.path("metadata").has("deletionTimestamp"))
+                                KubeObjects.isTrue(pod, "Ready")
+                                        && !KubeObjects.isTerminating(pod))
                         .map(pod -> pod.at("/spec/nodeName").asText())
                         .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
         var excluded = new ArrayList<String>();
         int healthy = 0;
         for (var node : facts.nodes()) {
-            var name = KubeApiClient.name(node);
+            var name = KubeObjects.name(node);
             if (!hasRole(node)) {
                 continue;
             }
@@ -68,7 +69,7 @@ record InstallProgress(
             step = rollout.message();
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + KubernetesClusterFacts.summarize(waiting);
-        } else if (excluded.isEmpty() && !KubernetesClusterFacts.isTrue(fabric, "Healthy")) {
+        } else if (excluded.isEmpty() && !KubeObjects.isTrue(fabric, "Healthy")) {
             // The condition calls a new node offline until the node answers the authority's
             // queries.
             step = count + "; waiting for the authority to confirm the tunnels";
@@ -79,7 +80,7 @@ record InstallProgress(
 
             return new InstallProgress(true, count, List.of(), notes);
         }
-        if (KubernetesClusterFacts.condition(fabric, "Accepted")
+        if (KubeObjects.condition(fabric, "Accepted")
                 .path("status")
                 .asText()
                 .equals("False")) {
@@ -125,28 +126,24 @@ record InstallProgress(
     static InstallProgress ofCleanup(KubernetesClusterFacts facts) {
         var set = facts.named("DaemonSet", "uninstall");
         var generation =
-                set.at("/metadata/annotations")
-                        .path("deprecated.daemonset.template.generation")
-                        .asText();
+                KubeObjects.annotation(set, "deprecated.daemonset.template.generation");
         var clean =
                 facts.all("Pod").stream()
                         .filter(pod ->
                                 pod.at("/metadata/ownerReferences/0/uid")
                                         .equals(set.at("/metadata/uid")))
                         .filter(pod ->
-                                KubernetesClusterFacts.labels(pod)
-                                        .path("pod-template-generation")
-                                        .asText()
+                                KubeObjects.label(pod, "pod-template-generation")
                                         .equals(generation))
-                        .filter(pod -> KubernetesClusterFacts.isTrue(pod, "Ready"))
+                        .filter(pod -> KubeObjects.isTrue(pod, "Ready"))
                         .map(pod -> pod.at("/spec/nodeName").asText())
                         .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
         var offline = new ArrayList<String>();
         for (var node : facts.nodes()) {
-            if (!clean.contains(KubeApiClient.name(node))
+            if (!clean.contains(KubeObjects.name(node))
                     && !PreflightChecks.isAwaitingMigration(node)) {
-                (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeApiClient.name(node));
+                (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeObjects.name(node));
             }
         }
         var note =
@@ -164,12 +161,12 @@ record InstallProgress(
     }
 
     private static boolean isJoining(JsonNode fabric) {
-        return !KubernetesClusterFacts.annotation(fabric, "selvedge.io/cluster-token-secret")
+        return !KubeObjects.annotation(fabric, "selvedge.io/cluster-token-secret")
                         .isEmpty()
-                && !KubernetesClusterFacts.isTrue(fabric, "Joined")
+                && !KubeObjects.isTrue(fabric, "Joined")
                 && !List.of("Left", "Removed")
                         .contains(
-                                KubernetesClusterFacts.condition(fabric, "Joined")
+                                KubeObjects.condition(fabric, "Joined")
                                         .path("reason")
                                         .asText());
     }
@@ -180,11 +177,11 @@ record InstallProgress(
                         NodeManifestParser.CLOUD_AGENT,
                         NodeManifestParser.AUTHORITY,
                         IntentAssembler.CONNECTOR_LABEL)
-                .anyMatch(KubernetesClusterFacts.labels(node)::has);
+                .anyMatch(KubeObjects.labels(node)::has);
     }
 
     private static String message(JsonNode object, String conditionType) {
-        return KubernetesClusterFacts.condition(object, conditionType)
+        return KubeObjects.condition(object, conditionType)
                 .path("message")
                 .asText("no status yet");
     }
@@ -207,7 +204,7 @@ record InstallProgress(
                 continue;
             }
             var subject = "pod %s on %s".formatted(pod.name(), pod.node());
-            if (KubernetesClusterFacts.condition(object, "PodScheduled")
+            if (KubeObjects.condition(object, "PodScheduled")
                     .path("reason")
                     .asText()
                     .equals("Unschedulable")) {
@@ -229,11 +226,11 @@ record InstallProgress(
             if (set.at("/metadata/uid").equals(event.at("/involvedObject/uid"))
                     && set.at("/status/currentNumberScheduled").asInt()
                             < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
-                    && reported.add(KubeApiClient.name(set))) {
+                    && reported.add(KubeObjects.name(set))) {
                 obstacles.add(
                         "DaemonSet %s cannot create its pods: %s"
                                 .formatted(
-                                        KubeApiClient.name(set), event.path("message").asText()));
+                                        KubeObjects.name(set), event.path("message").asText()));
             }
         }
         return obstacles;

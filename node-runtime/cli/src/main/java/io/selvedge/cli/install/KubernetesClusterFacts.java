@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -31,9 +32,9 @@ final class KubernetesClusterFacts {
         this.server = server;
         this.contextCluster = contextCluster;
         for (var each : objects) {
-            var kind = each.path("kind").asText();
+            var kind = KubeObjects.kind(each);
             byKind.computeIfAbsent(kind, _ -> new ArrayList<>()).add(each);
-            byName.putIfAbsent(kind + "/" + KubeApiClient.name(each), each);
+            byName.putIfAbsent(kind + "/" + KubeObjects.name(each), each);
         }
     }
 
@@ -65,7 +66,7 @@ final class KubernetesClusterFacts {
     List<ObjectNode> nodes() {
         return all("Node").stream()
                 .filter(node ->
-                        labels(node).path("kubernetes.io/os").asText("linux").equals("linux"))
+                        KubeObjects.labels(node).path("kubernetes.io/os").asText("linux").equals("linux"))
                 .toList();
     }
 
@@ -96,7 +97,7 @@ final class KubernetesClusterFacts {
 
     List<ObjectNode> daemonSets(String namePattern) {
         return all("DaemonSet").stream()
-                .filter(each -> KubeApiClient.name(each).matches(namePattern))
+                .filter(each -> KubeObjects.name(each).matches(namePattern))
                 .toList();
     }
 
@@ -107,11 +108,11 @@ final class KubernetesClusterFacts {
     String controlPlaneFlag(String component, String flag) {
         var words = new ArrayList<String>();
         for (var pod : all("Pod")) {
-            if (labels(pod).path("component").asText().equals(component)
-                    && namespace(pod).equals("kube-system")
+            if (KubeObjects.label(pod, "component").equals(component)
+                    && KubeObjects.namespace(pod).equals("kube-system")
                     && isControlPlane(named("Node", pod.at("/spec/nodeName").asText()))) {
-                words.addAll(texts(pod.at("/spec/containers/0/command")));
-                words.addAll(texts(pod.at("/spec/containers/0/args")));
+                words.addAll(KubeObjects.texts(pod.at("/spec/containers/0/command")));
+                words.addAll(KubeObjects.texts(pod.at("/spec/containers/0/args")));
             }
         }
         return last(flagValues(words, flag));
@@ -129,8 +130,8 @@ final class KubernetesClusterFacts {
     List<String> k3sFlagValues(String flag) {
         return nodes().stream()
                 .filter(KubernetesClusterFacts::isControlPlane)
-                .map(node -> ChartValues.parseLeniently(annotation(node, "k3s.io/node-args")))
-                .map(words -> flagValues(texts(words), flag))
+                .map(node -> ChartValues.parseLeniently(KubeObjects.annotation(node, "k3s.io/node-args")))
+                .map(words -> flagValues(KubeObjects.texts(words), flag))
                 .filter(values -> !values.isEmpty())
                 .findFirst()
                 .orElse(List.of());
@@ -160,35 +161,14 @@ final class KubernetesClusterFacts {
         return values.isEmpty() ? "" : values.getLast();
     }
 
-    static JsonNode labels(JsonNode object) {
-        return object.at("/metadata/labels");
-    }
 
-    static String annotation(JsonNode object, String key) {
-        return object.at("/metadata/annotations").path(key).asText();
-    }
 
-    static String namespace(JsonNode object) {
-        return object.at("/metadata/namespace").asText();
-    }
 
-    /** Returns the condition of a type in an object's status, or a missing node. */
-    static JsonNode condition(JsonNode object, String type) {
-        for (var each : object.at("/status/conditions")) {
-            if (each.path("type").asText().equals(type)) {
-                return each;
-            }
-        }
-        return MissingNode.getInstance();
-    }
 
-    static boolean isTrue(JsonNode object, String conditionType) {
-        return condition(object, conditionType).path("status").asText().equals("True");
-    }
 
     static boolean isControlPlane(JsonNode node) {
-        return labels(node).has("node-role.kubernetes.io/control-plane")
-                || labels(node).has("node-role.kubernetes.io/master");
+        return KubeObjects.labels(node).has("node-role.kubernetes.io/control-plane")
+                || KubeObjects.labels(node).has("node-role.kubernetes.io/master");
     }
 
     /** Returns a Node's addresses of a type, such as {@code InternalIP}. */
@@ -210,9 +190,6 @@ final class KubernetesClusterFacts {
                 .toList();
     }
 
-    static List<String> texts(JsonNode array) {
-        return array.valueStream().map(JsonNode::asText).toList();
-    }
 
     /** Splits a comma-separated list, and omits empty entries. */
     static List<String> split(String list) {

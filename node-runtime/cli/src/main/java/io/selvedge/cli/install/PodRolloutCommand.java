@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -22,25 +23,22 @@ import picocli.CommandLine.Spec;
                     + " operator runs in that pod and cannot replace it."
         },
         footer = {"  selvedge rollout", "  selvedge rollout --timeout 10m"})
-public final class PodRolloutCommand implements Callable<Integer> {
+public final class PodRolloutCommand extends CliCommand {
+    @Mixin private KubernetesOptions cluster;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private KubernetesOptions cluster = new KubernetesOptions();
-
-    @Mixin private TimeoutOption timeout = new TimeoutOption();
+    @Mixin private TimeoutOption timeout;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var options = new HelmReleaseOptions();
         options.kubernetes = cluster;
         options.timeout = timeout;
-        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
+        try (var session = new HelmReleaseSteps(options, err())) {
             var _ = new AgentPodClient(session.cluster().client()).fabric();
             var progress = session.awaitRollout();
-            CommandResultPrinter.print(
-                    spec.commandLine().getOut(),
+            CommandResultPrinter.print(out(),
                     progress.summary(),
-                    progress.notes().toArray(String[]::new));
+                    progress.notes());
         }
         return ExitCode.DONE.code();
     }

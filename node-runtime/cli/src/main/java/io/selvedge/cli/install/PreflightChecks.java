@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -134,9 +135,7 @@ final class PreflightChecks {
 
     private void checkPodSecurity() {
         var level =
-                KubernetesClusterFacts.labels(facts.named("Namespace", "selvedge"))
-                        .path(ENFORCE_LABEL)
-                        .asText();
+                KubeObjects.label(facts.named("Namespace", "selvedge"), ENFORCE_LABEL);
         if (level.isEmpty() || level.equals("privileged")) {
             pass(
                     "pod-security",
@@ -192,7 +191,7 @@ final class PreflightChecks {
             rejectOverlap(
                     "the edges' pod CIDR",
                     pools,
-                    "Calico's IPPool " + KubeApiClient.name(pool),
+                    "Calico's IPPool " + KubeObjects.name(pool),
                     KubernetesClusterFacts.cidrs(List.of(pool.at("/spec/cidr").asText())));
         }
         ranges.forEach((path, cidrs) -> {
@@ -214,7 +213,7 @@ final class PreflightChecks {
             var outside =
                     nodeNames(node ->
                             KubernetesClusterFacts.cidrs(
-                                            KubernetesClusterFacts.texts(node.at("/spec/podCIDRs")))
+                                            KubeObjects.texts(node.at("/spec/podCIDRs")))
                                     .stream()
                                     .anyMatch(own ->
                                             !own.isWithin(pods)));
@@ -227,9 +226,9 @@ final class PreflightChecks {
             }
             var without =
                     nodeNames(node ->
-                            plan.edges().contains(KubeApiClient.name(node))
+                            plan.edges().contains(KubeObjects.name(node))
                                     && node.at("/spec/podCIDRs").isEmpty()
-                                    && KubernetesClusterFacts.annotation(
+                                    && KubeObjects.annotation(
                                                     node, NodeManifestParser.SUBNETS)
                                             .isEmpty());
             if (!without.isEmpty() && pools.isEmpty()) {
@@ -257,7 +256,7 @@ final class PreflightChecks {
     }
 
     static boolean isFabEdgeConnector(JsonNode pod) {
-        return KubeApiClient.name(pod).startsWith("fabedge-connector");
+        return KubeObjects.name(pod).startsWith("fabedge-connector");
     }
 
     private void checkPorts() {
@@ -271,7 +270,7 @@ final class PreflightChecks {
         var conflicts = new TreeSet<String>();
         for (var pod : facts.all("Pod")) {
             var node = pod.at("/spec/nodeName").asText();
-            if (KubernetesClusterFacts.namespace(pod).equals("selvedge")
+            if (KubeObjects.namespace(pod).equals("selvedge")
                     || isAwaitingMigration(facts.named("Node", node))) {
                 continue;
             }
@@ -289,8 +288,8 @@ final class PreflightChecks {
                                     .formatted(
                                             port,
                                             node,
-                                            KubernetesClusterFacts.namespace(pod),
-                                            KubeApiClient.name(pod)));
+                                            KubeObjects.namespace(pod),
+                                            KubeObjects.name(pod)));
                 }
             }
         }
@@ -306,7 +305,7 @@ final class PreflightChecks {
                     "ports",
                     "FabEdge manages the edges and uses their IKE ports",
                     "selvedge migrate prepare --namespace "
-                            + KubernetesClusterFacts.namespace(operator));
+                            + KubeObjects.namespace(operator));
         }
         passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
         var addresses = values.list("cluster.connectorPublicAddresses");
@@ -327,7 +326,7 @@ final class PreflightChecks {
 
     /** Returns whether FabEdge still manages an edge, so that Selvedge starts no pod there. */
     static boolean isAwaitingMigration(JsonNode node) {
-        return KubernetesClusterFacts.labels(node).has(NodeManifestParser.MIGRATION);
+        return KubeObjects.labels(node).has(NodeManifestParser.MIGRATION);
     }
 
     /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
@@ -366,7 +365,7 @@ final class PreflightChecks {
                     PreflightFinding.Outcome.UNCHECKED,
                     "cni",
                     "the files that %s has written on the edges"
-                            .formatted(KubeApiClient.name(set.daemonSet())),
+                            .formatted(KubeObjects.name(set.daemonSet())),
                     "remove its configuration from /etc/cni/net.d on each edge");
         }
         boolean hasK3sEdge =
@@ -401,7 +400,7 @@ final class PreflightChecks {
                 warn(
                         "cni",
                         "Calico's IPPool %s has no encapsulation, which cloud agents need"
-                                .formatted(KubeApiClient.name(pool)),
+                                .formatted(KubeObjects.name(pool)),
                         "set its ipipMode or vxlanMode");
             }
         }
@@ -409,7 +408,7 @@ final class PreflightChecks {
             warn(
                     "cni",
                     "the DaemonSet %s can conflict with Selvedge's routes and ports"
-                            .formatted(KubeApiClient.name(set)),
+                            .formatted(KubeObjects.name(set)),
                     "remove EdgeMesh, or turn off Raven's tunnel mode");
         }
         passIfUnchanged(before, "cni", "no other CNI plugin runs on the edges");
@@ -434,7 +433,7 @@ final class PreflightChecks {
             DaemonSetPlacement set,
             PreflightFinding.Outcome outcome,
             boolean willPatch) {
-        var name = "the DaemonSet " + KubeApiClient.name(set.daemonSet());
+        var name = "the DaemonSet " + KubeObjects.name(set.daemonSet());
         if (set.isOwnedByCalicoOperator()) {
             add(outcome, check, name + " runs on the edges", set.patchCommand());
         } else if (willPatch) {
@@ -468,7 +467,7 @@ final class PreflightChecks {
         var accepted = new ArrayList<>(List.of(NODE_DNS));
         if (values.get("dns.redirectKubeDNS").asBoolean(true)) {
             accepted.addAll(
-                    KubernetesClusterFacts.texts(
+                    KubeObjects.texts(
                             facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
         }
         var wrong = new ArrayList<String>();
@@ -555,7 +554,7 @@ final class PreflightChecks {
 
     /** A Node without a CNI plugin reports Ready=False, so only Unknown means offline. */
     static boolean isOffline(JsonNode node) {
-        return KubernetesClusterFacts.condition(node, "Ready")
+        return KubeObjects.condition(node, "Ready")
                 .path("status")
                 .asText()
                 .equals("Unknown");
@@ -564,7 +563,7 @@ final class PreflightChecks {
     private SortedSet<String> nodeNames(Predicate<JsonNode> test) {
         return facts.nodes().stream()
                 .filter(test)
-                .map(KubeApiClient::name)
+                .map(KubeObjects::name)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.model.RolloutState;
 import java.io.IOException;
@@ -18,9 +19,8 @@ import picocli.CommandLine.Spec;
         name = "rollback",
         description = "Undo the last upgrade in a Kubernetes cluster, and wait for the nodes.",
         footer = {"  selvedge rollback", "  selvedge rollback 3 --dry-run"})
-public final class RollbackCommand implements Callable<Integer> {
-    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class RollbackCommand extends CliCommand {
+    @Mixin private HelmReleaseOptions options;
 
     @Parameters(
             arity = "0..1",
@@ -30,8 +30,8 @@ public final class RollbackCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var out = spec.commandLine().getOut();
-        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
+        
+        try (var session = new HelmReleaseSteps(options, err())) {
             var release = session.readRelease();
             var operator =
                     session.cluster()
@@ -43,7 +43,7 @@ public final class RollbackCommand implements Callable<Integer> {
                     "rollback to Helm revision %d (%s)"
                             .formatted(target.number(), target.agentImage());
             if (options.dryRun.isSet()) {
-                return options.dryRun.report(out, "would start the " + change);
+                return options.dryRun.report(out(), "would start the " + change);
             }
             if (target.equals(release.revisions().getLast())) {
                 session.print(
@@ -51,7 +51,7 @@ public final class RollbackCommand implements Callable<Integer> {
             } else {
                 session.rollBack(target.number());
             }
-            session.finishRollout(out, change);
+            session.finishRollout(out(), change);
         }
         return ExitCode.DONE.code();
     }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.support.CliCommand;
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
@@ -32,7 +34,7 @@ import picocli.CommandLine.Spec;
                     + " for a later installation, unless you pass --purge."
         },
         footer = {"  selvedge uninstall", "  selvedge uninstall --purge --yes"})
-public final class UninstallCommand implements Callable<Integer> {
+public final class UninstallCommand extends CliCommand {
     private static final String CLEANUP = InstallKubernetesClient.DAEMON_SETS + "/uninstall";
     private static final String TOKEN_PATH =
             InstallKubernetesClient.NAMESPACED + "secrets/cluster-token";
@@ -57,16 +59,14 @@ public final class UninstallCommand implements Callable<Integer> {
             description = "Also delete the authority's keys and the audit log from their host.")
     private boolean purge;
 
-    @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
+    @Mixin private ConfirmationPrompt prompt;
 
-    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
-
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private HelmReleaseOptions options;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var out = spec.commandLine().getOut();
-        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
+        
+        try (var session = new HelmReleaseSteps(options, err())) {
             var cluster = session.cluster();
             var release = cluster.readRelease();
             var facts = cluster.readFacts();
@@ -88,11 +88,8 @@ public final class UninstallCommand implements Callable<Integer> {
                 if (purge && FabricKeyDirectory.isInCluster(facts)) {
                     throw purgeFailure(facts, facts.keyRecord().path("node").asText());
                 }
-                CommandResultPrinter.print(
-                        out,
-                        "the cluster %s has no Helm release of Selvedge; nothing was changed"
+                return done("the cluster %s has no Helm release of Selvedge; nothing was changed"
                                 .formatted(facts.server()));
-                return ExitCode.DONE.code();
             }
             var action =
                     "remove Selvedge%s from the cluster %s and disconnect its pods"
@@ -102,7 +99,7 @@ public final class UninstallCommand implements Callable<Integer> {
                                             : "",
                                     facts.server());
             if (options.dryRun.isSet()) {
-                return options.dryRun.report(out, "would " + action);
+                return options.dryRun.report(out(), "would " + action);
             }
             prompt.confirm(action);
             var node =
@@ -178,10 +175,9 @@ public final class UninstallCommand implements Callable<Integer> {
                     "any objects for the Services of other clusters; to delete them: kubectl delete services,endpointslices,globalservices,serviceimports -A -l app.kubernetes.io/managed-by=selvedge-imports");
             remains.add(
                     "any node affinity that keeps the CNI plugin or kube-proxy off the edges; the edges need a CNI plugin again");
-            CommandResultPrinter.print(
-                    out,
+            CommandResultPrinter.print(out(),
                     "uninstalled Selvedge; the following remains:",
-                    remains.toArray(String[]::new));
+                    remains);
         }
         return ExitCode.DONE.code();
     }
@@ -200,17 +196,17 @@ public final class UninstallCommand implements Callable<Integer> {
         var fabric = facts.fabric();
         if (release.exists()
                 || fabric.isMissingNode()
-                || fabric.path("metadata").has("deletionTimestamp")) {
+                || KubeObjects.isTerminating(fabric)) {
             return;
         }
         boolean isInterrupted =
-                KubernetesClusterFacts.annotation(fabric, "meta.helm.sh/release-name")
+                KubeObjects.annotation(fabric, "meta.helm.sh/release-name")
                         .equals("selvedge");
         throw new CommandException(
                 ExitCode.FAILED,
                 "the Fabric %s does not belong to a Helm release named selvedge, and nothing was changed: %s"
                         .formatted(
-                                KubeApiClient.name(fabric),
+                                KubeObjects.name(fabric),
                                 isInterrupted
                                         ? "run 'selvedge install --no-wait' to restore the release first"
                                         : "remove it with the tool that created it"));
@@ -221,8 +217,8 @@ public final class UninstallCommand implements Callable<Integer> {
         var hosts = new TreeSet<>(List.of(authorityNode));
         facts.nodes().stream()
                 .filter(node ->
-                        KubernetesClusterFacts.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
-                .forEach(node -> hosts.add(KubeApiClient.name(node)));
+                        KubeObjects.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
+                .forEach(node -> hosts.add(KubeObjects.name(node)));
         return new CommandException(
                 ExitCode.FAILED,
                 ("Selvedge is uninstalled, but its keys were not purged, because no cleanup pods exist: run 'selvedge install'"

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.util.List;
@@ -20,17 +21,15 @@ import picocli.CommandLine.Spec;
                     + " With --dry-run, prints the Helm values."
         },
         footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
-public final class UpgradeCommand implements Callable<Integer> {
-    @Mixin private HelmValueOptions given = new HelmValueOptions();
+public final class UpgradeCommand extends CliCommand {
+    @Mixin private HelmValueOptions given;
 
-    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
-
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private HelmReleaseOptions options;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var out = spec.commandLine().getOut();
-        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
+        
+        try (var session = new HelmReleaseSteps(options, err())) {
             var release = session.readRelease();
             var installed = release.requireDeployed();
             var facts = session.cluster().readFacts();
@@ -41,18 +40,18 @@ public final class UpgradeCommand implements Callable<Integer> {
                             PreflightChecks.checkTools(facts, session.probe(List.of())), given);
             var version = session.chart().appVersion();
             if (options.dryRun.isSet()) {
-                out.print(values.toYaml());
-                out.flush();
+                out().print(values.toYaml());
+                out().flush();
                 HelmReleaseSteps.requirePassed(failed);
                 return options.dryRun.report(
-                        spec.commandLine().getErr(),
+                        err(),
                         "would apply the CRDs and upgrade from %s to %s"
                                 .formatted(installed.appVersion(), version));
             }
             HelmReleaseSteps.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
             session.deploy(values);
-            session.finishRollout(out, "upgrade to " + version);
+            session.finishRollout(out(), "upgrade to " + version);
         }
         return ExitCode.DONE.code();
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.kube;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.selvedge.cli.support.CommandException;
@@ -41,7 +42,7 @@ public final class AgentPodClient {
     /** The pod of a node agent, as the API server returned it. */
     public record Pod(JsonNode json) {
         public String name() {
-            return KubeApiClient.name(json);
+            return KubeObjects.name(json);
         }
 
         public String node() {
@@ -108,7 +109,7 @@ public final class AgentPodClient {
 
     /** Returns the pod with a name, or null if it does not run or a kubelet has created it. */
     public @Nullable Pod named(String name) throws IOException {
-        var pod = new Pod(client.send("GET", PATH + "/" + name, null));
+        var pod = new Pod(client.get(PATH + "/" + name));
         return pod.isRunning() && !pod.isMirror() ? pod : null;
     }
 

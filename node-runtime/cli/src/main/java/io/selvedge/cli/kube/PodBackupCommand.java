@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.kube;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -23,10 +24,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Base class of the commands that save and restore the files of the authority's pod. */
-public abstract sealed class PodBackupCommand implements Callable<Integer> {
-    @Spec CommandSpec spec = CommandSpec.create();
-    @Mixin private KubernetesOptions cluster = new KubernetesOptions();
-    @Mixin DryRunOption dryRun = new DryRunOption();
+public abstract sealed class PodBackupCommand extends CliCommand {
+    @Mixin private KubernetesOptions cluster;
+    @Mixin DryRunOption dryRun;
 
     @Option(
             names = "--node",
@@ -52,8 +52,8 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
             }
             int code = run(pods, pod, messages);
             if (code != 0) {
-                spec.commandLine().getErr().print(messages.toString(StandardCharsets.UTF_8));
-                spec.commandLine().getErr().flush();
+                err().print(messages.toString(StandardCharsets.UTF_8));
+                err().flush();
             }
             return code;
         }
@@ -81,10 +81,10 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
         @Override
         int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages)
                 throws IOException {
-            var out = spec.commandLine().getOut();
+            
             var content = "the keys, authority and journal of %s to %s".formatted(pod.node(), file);
             if (dryRun.isSet()) {
-                return dryRun.report(out, "would save " + content);
+                return dryRun.report(out(), "would save " + content);
             }
             var command = List.of("bash", "-ec", SCRIPT);
             if (AtomicPrivateFileWriter.create(file, tar -> pods.exec(pod, command, tar, messages))
@@ -94,12 +94,9 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
                                 .getBytes(StandardCharsets.UTF_8));
                 return ExitCode.FAILED.code();
             }
-            CommandResultPrinter.print(
-                    out,
-                    "saved " + content,
+            return done("saved " + content,
                     "keep the file secret: it contains private keys",
                     "to restore it, run: selvedge restore " + file);
-            return ExitCode.DONE.code();
         }
     }
 
@@ -142,19 +139,19 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
                         "%s is not a file; specify a file that 'selvedge backup' created"
                                 .formatted(file));
             }
-            var out = spec.commandLine().getOut();
+            
             if (dryRun.isSet()) {
                 int code = pods.exec(pod, List.of("bash", "-ec", CHECK), messages, messages);
                 return code != 0
                         ? code
-                        : dryRun.report(out, "would restore %s on %s".formatted(file, pod.node()));
+                        : dryRun.report(out(), "would restore %s on %s".formatted(file, pod.node()));
             }
             try (var tar = Files.newInputStream(file)) {
                 var command = List.of("bash", "-ec", CHECK + SCRIPT);
                 int code = pods.exec(pod, command, tar, Files.size(file), messages, messages);
                 if (code == 0) {
                     CommandResultPrinter.print(
-                            out,
+                            out(),
                             "restored the backup; %s starts automatically".formatted(pod.node()),
                             "to check the fabric, run: selvedge doctor");
                 }

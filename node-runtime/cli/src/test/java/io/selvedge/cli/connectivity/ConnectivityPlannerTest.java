@@ -5,6 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
@@ -27,7 +28,7 @@ class ConnectivityPlannerTest {
         private final List<ObjectNode> nodes = new ArrayList<>();
 
         Fixture(String name) {
-            fabric = ProbeKubernetesObjects.named("selvedge.io/v1alpha1", "Fabric", name);
+            fabric = KubeObjects.create("selvedge.io/v1alpha1", "Fabric", name);
             node("cloud1", "", "cloud", "connector");
         }
 
@@ -35,7 +36,7 @@ class ConnectivityPlannerTest {
             var node = status.withArray("nodes").addObject().put("name", name).put("site", site);
             node.putObject("health").put("state", "healthy");
             List.of(roles).forEach(node.putArray("roles")::add);
-            var object = ProbeKubernetesObjects.named("v1", "Node", name);
+            var object = KubeObjects.create("v1", "Node", name);
             object.withArray("/status/conditions")
                     .addObject()
                     .put("type", "Ready")

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ final class InstallFixture {
                 .put("name", name)
                 .putIfAbsent("namespace", object.textNode("kube-system"));
         objects.removeIf(each ->
-                each.path("kind").asText().equals(kind) && KubeApiClient.name(each).equals(name));
+                each.path("kind").asText().equals(kind) && KubeObjects.name(each).equals(name));
         objects.add(object);
         return this;
     }

@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ class PreflightChecksTest {
                                 "{ node-role.kubernetes.io/edge: '' }",
                                 "spec: { taints: [{ key: edge, effect: NoSchedule }] }");
         assertThat(new PreflightChecks(cluster.facts(), cluster.plan("")).conflictingDaemonSets())
-                .extracting(set -> KubeApiClient.name(set.daemonSet()))
+                .extracting(set -> KubeObjects.name(set.daemonSet()))
                 .containsExactly("kube-flannel-ds");
     }
 

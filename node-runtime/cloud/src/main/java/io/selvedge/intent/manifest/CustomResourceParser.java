@@ -96,8 +96,7 @@ final class CustomResourceParser {
                         splitBy == null
                                 ? ""
                                 : LabelAndSelectorParser.key(
-                                        new ValueWithLocation<>(
-                                                splitBy.text(), splitBy.location())));
+                                        splitBy.locatedText()));
     }
 
     /**
@@ -231,7 +230,7 @@ final class CustomResourceParser {
         var connectorsField = spec.get("connectors", example);
         var connectors = new ArrayList<Connector>();
         var ports = ports(spec);
-        for (var item : notEmpty(connectorsField)) {
+        for (var item : connectorsField.nonEmptyItems()) {
             var connector = connector(item, onIgnored);
             for (var other : connectors) {
                 if ((ports.workers() || ports.tcp() != 0) && connector.sharesAddressWith(other)) {
@@ -245,7 +244,7 @@ final class CustomResourceParser {
             }
             connectors.add(connector);
         }
-        notEmpty(clusterCidrs);
+        clusterCidrs.nonEmptyItems();
         var pools = new ArrayList<ValueWithLocation<PodPool>>();
         for (var item : spec.items("podPools")) {
             pools.add(podPool(item));
@@ -294,7 +293,7 @@ final class CustomResourceParser {
         return field == null
                 ? ""
                 : ManifestValueParser.labelValue(
-                        new ValueWithLocation<>(field.text(), field.location()));
+                        field.locatedText());
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestException {
@@ -334,7 +333,7 @@ final class CustomResourceParser {
             return DeclaredObject.NodeCidrs.NONE;
         }
         var cloud = field.allowOnly(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
-        notEmpty(cloud);
+        cloud.nonEmptyItems();
         var edges = field.find("edges");
         return new DeclaredObject.NodeCidrs(
                 ranges(cloud), edges == null ? List.of() : ranges(edges));
@@ -397,8 +396,8 @@ final class CustomResourceParser {
             return new Connector(name, List.of(), List.of(), 0, drain);
         }
         var texts = new ArrayList<ValueWithLocation<String>>();
-        for (var text : notEmpty(list)) {
-            texts.add(new ValueWithLocation<>(text.text(), text.location()));
+        for (var text : list.nonEmptyItems()) {
+            texts.add(text.locatedText());
         }
         var addresses = PublicAddresses.of(texts, onIgnored);
         if (addresses.isEmpty()) {
@@ -415,11 +414,4 @@ final class CustomResourceParser {
                 .get("name", "name: ...");
     }
 
-    private static List<YamlField> notEmpty(YamlField list) throws ManifestException {
-        var items = list.items();
-        if (items.isEmpty()) {
-            throw list.fault("is empty", "add at least one item");
-        }
-        return items;
-    }
 }

@@ -81,7 +81,7 @@ final class LabelAndSelectorParser {
         for (var value : item.items("values")) {
             values.add(
                     ManifestValueParser.labelValue(
-                            new ValueWithLocation<>(value.text(), value.location())));
+                            value.locatedText()));
         }
         if (values.isEmpty() == (operator == Operator.IN || operator == Operator.NOT_IN)) {
             throw item.fault(
@@ -92,6 +92,6 @@ final class LabelAndSelectorParser {
                     "use In or NotIn with values, and Exists or DoesNotExist without values");
         }
         return new Requirement(
-                key(new ValueWithLocation<>(key.text(), key.location())), operator, values);
+                key(key.locatedText()), operator, values);
     }
 }

@@ -85,7 +85,7 @@ public final class ManifestValueParser {
     }
 
     public static ValueWithLocation<Cidr> cidr(YamlField field) throws ManifestException {
-        return cidr(new ValueWithLocation<>(field.text(), field.location()));
+        return cidr(field.locatedText());
     }
 
     private static ValueWithLocation<Cidr> cidr(ValueWithLocation<String> literal)

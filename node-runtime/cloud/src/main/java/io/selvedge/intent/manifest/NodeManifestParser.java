@@ -196,7 +196,7 @@ public final class NodeManifestParser {
         return uid == null
                 ? ""
                 : ManifestValueParser.labelValue(
-                        new ValueWithLocation<>(uid.text(), uid.location()));
+                        uid.locatedText());
     }
 
     private static SortedSet<Role> roles(YamlField.ReadTrackingStringMap labels)

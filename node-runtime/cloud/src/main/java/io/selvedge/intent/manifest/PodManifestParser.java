@@ -120,7 +120,7 @@ public final class PodManifestParser {
         for (var field : fields) {
             addresses.add(
                     ManifestValueParser.address(
-                            new ValueWithLocation<>(field.text(), field.location())));
+                            field.locatedText()));
         }
         if (addresses.stream().map(IpAddress::isV6).distinct().count() < addresses.size()) {
             throw fields.getLast()

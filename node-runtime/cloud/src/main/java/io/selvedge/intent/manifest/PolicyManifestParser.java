@@ -442,14 +442,14 @@ final class PolicyManifestParser {
         var peers = new ArrayList<Peer>();
         if (!isSubstitute() || rule.find(peersField(direction)) != null) {
             var example = peersField(direction) + ": [{ namespaces: {} }]";
-            for (var item : notEmpty(rule.get(peersField(direction), example))) {
+            for (var item : rule.get(peersField(direction), example).nonEmptyItems()) {
                 peers.addAll(clusterPeers(item, direction, action));
             }
         }
         var ports = new ArrayList<Port>();
         var protocols = rule.find("protocols");
         if (protocols != null) {
-            for (var item : notEmpty(protocols)) {
+            for (var item : protocols.nonEmptyItems()) {
                 ports.add(clusterPort(item));
             }
         }
@@ -457,13 +457,6 @@ final class PolicyManifestParser {
                 ruleName.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}\\uFEFF]", " "), action, peers, ports);
     }
 
-    private static List<YamlField> notEmpty(YamlField list) throws ManifestException {
-        var items = list.items();
-        if (items.isEmpty()) {
-            throw list.fault("is empty", "list at least one item");
-        }
-        return items;
-    }
 
     private List<Peer> clusterPeers(YamlField peer, Direction direction, Action action)
             throws ManifestException {
@@ -478,7 +471,7 @@ final class PolicyManifestParser {
         }
         if (field.equals("networks") && direction == Direction.EGRESS) {
             var networks = new ArrayList<Peer>();
-            for (var item : notEmpty(peer.get(field, "networks: [10.0.0.0/8]"))) {
+            for (var item : peer.get(field, "networks: [10.0.0.0/8]").nonEmptyItems()) {
                 networks.add(
                         new Peer.CidrPeer(ManifestValueParser.lenientCidr(item), new TreeSet<>()));
             }

@@ -91,7 +91,7 @@ final class ServiceExposureParser {
         try {
             addresses.add(
                     ManifestValueParser.address(
-                            new ValueWithLocation<>(field.text(), field.location())));
+                            field.locatedText()));
         } catch (ManifestException invalid) {
             onIgnored.accept(invalid.error().as(ManifestError.Category.WARNING));
         }

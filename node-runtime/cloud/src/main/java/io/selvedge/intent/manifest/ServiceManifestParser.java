@@ -212,7 +212,7 @@ final class ServiceManifestParser {
             }
             var address =
                     ManifestValueParser.address(
-                            new ValueWithLocation<>(field.text(), field.location()));
+                            field.locatedText());
             if (addresses.stream().anyMatch(other -> other.value().hasFamilyOf(address))) {
                 throw field.fault(
                         "is a second address of the same IP family",
@@ -328,7 +328,7 @@ final class ServiceManifestParser {
     private static IpAddress address(YamlField field) throws ManifestException {
         var address =
                 ManifestValueParser.address(
-                        new ValueWithLocation<>(field.text(), field.location()));
+                        field.locatedText());
         if (!address.isRoutable()) {
             throw field.fault(
                     address

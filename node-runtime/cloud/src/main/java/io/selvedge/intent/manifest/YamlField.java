@@ -294,6 +294,15 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
         return items;
     }
 
+    /** Returns the items of a list that must not be empty. */
+    List<YamlField> nonEmptyItems() throws ManifestException {
+        var items = items();
+        if (items.isEmpty()) {
+            throw fault("is empty", "add at least one item");
+        }
+        return items;
+    }
+
     public boolean isText() {
         return node instanceof ScalarNode && node.getTag().equals(Tag.STR);
     }
@@ -318,6 +327,11 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
             return scalar.getValue();
         }
         throw wrongType("text");
+    }
+
+    /** Returns the text of this field, with its location for error messages. */
+    ValueWithLocation<String> locatedText() throws ManifestException {
+        return new ValueWithLocation<>(text(), location());
     }
 
     public int number() throws ManifestException {

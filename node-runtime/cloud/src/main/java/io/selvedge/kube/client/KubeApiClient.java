@@ -71,12 +71,12 @@ public final class KubeApiClient implements AutoCloseable {
      * empty list if the cluster does not have that kind.
      */
     public List<ObjectNode> list(String path) throws IOException {
-        var list = send("GET", path, null);
+        var list = get(path);
         var items = new ArrayList<ObjectNode>();
         for (var item : list.path("items")) {
             var object = (ObjectNode) item;
             object.set("apiVersion", list.path("apiVersion"));
-            object.put("kind", list.path("kind").asText().replaceFirst("List$", ""));
+            object.put("kind", KubeObjects.kind(list).replaceFirst("List$", ""));
             object.withObject("metadata").remove("managedFields");
             items.add(object);
         }
@@ -245,9 +245,16 @@ public final class KubeApiClient implements AutoCloseable {
         }
     }
 
-    public static String name(JsonNode object) {
-        return object.at("/metadata/name").asText();
+    /** Returns the object at a path, or a missing node if it does not exist. */
+    public JsonNode get(String path) throws IOException {
+        return send("GET", path, null);
     }
+
+    /** Deletes the object at a path if it exists. */
+    public void delete(String path) throws IOException {
+        var _ = send("DELETE", path, null);
+    }
+
 
     @Override
     public String toString() {

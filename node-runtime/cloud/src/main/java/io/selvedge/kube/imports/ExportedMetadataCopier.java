@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.imports.PlannedServiceImport;
@@ -65,7 +66,7 @@ final class ExportedMetadataCopier {
     static void removeWithdrawn(JsonNode existing, ObjectNode desired) {
         for (var field : List.of(LABELS, ANNOTATIONS)) {
             var target = desired.withObject("/metadata/" + field);
-            var copied = existing.at("/metadata/annotations").path(keysAnnotation(field)).asText();
+            var copied = KubeObjects.annotation(existing, keysAnnotation(field));
             for (var key : copied.split(",", -1)) {
                 if (!key.isEmpty() && !target.has(key) && !isReserved(key)) {
                     target.putNull(key);

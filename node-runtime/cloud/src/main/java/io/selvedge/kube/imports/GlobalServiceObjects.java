@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -320,7 +321,7 @@ final class GlobalServiceObjects {
     static ImportObjectKey serviceOf(JsonNode slice) {
         return new ImportObjectKey(
                 ImportObjectKind.SERVICE,
-                slice.at("/metadata/namespace").asText(),
+                KubeObjects.namespace(slice),
                 slice.at("/metadata/labels").path(SERVICE_NAME_LABEL).asText(""));
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Comparator;
 
@@ -14,9 +15,7 @@ record ImportObjectKey(ImportObjectKind kind, String namespace, String name)
                     .thenComparing(ImportObjectKey::name);
 
     static ImportObjectKey of(ImportObjectKind kind, JsonNode object) {
-        var metadata = object.path("metadata");
-        return new ImportObjectKey(
-                kind, metadata.path("namespace").asText(), metadata.path("name").asText());
+        return new ImportObjectKey(kind, KubeObjects.namespace(object), KubeObjects.name(object));
     }
 
     /** Returns the API path of all objects of this kind in this namespace. */

@@ -4,6 +4,7 @@ package io.selvedge.kube.imports;
 
 import static io.selvedge.kube.imports.GlobalServiceObjects.version;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -253,7 +254,7 @@ final class ImportReconciler {
         var existing = live.get(key);
         var due = deleteAt.remove(key);
         withoutNamespace.remove(key);
-        if (existing != null && existing.path("metadata").hasNonNull("deletionTimestamp")) {
+        if (existing != null && KubeObjects.isTerminating(existing)) {
             return false;
         }
         if (target == null) {

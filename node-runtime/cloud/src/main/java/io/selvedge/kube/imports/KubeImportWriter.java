@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -172,10 +173,7 @@ public final class KubeImportWriter implements AutoCloseable {
             try {
                 var corefile =
                         session.client()
-                                .send(
-                                        "GET",
-                                        "/api/v1/namespaces/kube-system/configmaps/coredns",
-                                        null)
+                                .get("/api/v1/namespaces/kube-system/configmaps/coredns")
                                 .at("/data/Corefile")
                                 .asText();
                 corefileProblem = corefileProblem(corefile, address, zones);
@@ -263,10 +261,9 @@ public final class KubeImportWriter implements AutoCloseable {
                 IntentObjectKind.NAMESPACE,
                 (object, deleted) ->
                         reconciler.observeNamespace(
-                                KubeApiClient.name(object),
+                                KubeObjects.name(object),
                                 !deleted
-                                        && !object.path("metadata")
-                                                .hasNonNull("deletionTimestamp")));
+                                        && !KubeObjects.isTerminating(object)));
         idleUntil = Long.MAX_VALUE;
         return next;
     }

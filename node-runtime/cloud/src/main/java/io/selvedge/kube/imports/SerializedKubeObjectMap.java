@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import io.selvedge.kube.client.KubeApiClient;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayInputStream;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * first object of each kind serves as the compression dictionary (RFC 1951). Not thread-safe.
  */
 final class SerializedKubeObjectMap {
-    private static final ObjectMapper JSON = new ObjectMapper();
+    
 
     private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
     private final Map<ImportObjectKind, byte[]> dictionaries =
@@ -36,7 +37,7 @@ final class SerializedKubeObjectMap {
     /** Stores a copy of the object, and returns whether its text differs from the previous one. */
     boolean put(ImportObjectKey key, ObjectNode object) {
         try {
-            var text = JSON.writeValueAsBytes(object);
+            var text = KubeApiClient.JSON.writeValueAsBytes(object);
             var compressed = compress(text, dictionaries.computeIfAbsent(key.kind(), _ -> text));
             return !Arrays.equals(compressed, objects.put(key, compressed));
         } catch (IOException e) {
@@ -63,7 +64,7 @@ final class SerializedKubeObjectMap {
         try (var inflater = new Inflater(true)) {
             inflater.setDictionary(Objects.requireNonNull(dictionaries.get(key.kind())));
             return (ObjectNode)
-                    JSON.readTree(
+                    KubeApiClient.JSON.readTree(
                             new InflaterInputStream(
                                     new ByteArrayInputStream(compressed), inflater));
         } catch (IOException e) {

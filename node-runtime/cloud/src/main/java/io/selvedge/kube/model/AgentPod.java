@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,27 +62,21 @@ public record AgentPod(
                                                 PodTemplates.AFFINITY
                                                         + "/nodeSelectorTerms/0/matchFields/0/values/0")
                                         .asText());
-        var arguments = new ArrayList<String>();
-        pod.at("/spec/containers/0/args").forEach(each -> arguments.add(each.asText()));
-        arguments.removeIf(each -> !each.startsWith(node + ":"));
+        var arguments = KubeObjects.texts(pod.at("/spec/containers/0/args")).stream().filter(each -> each.startsWith(node + ":")).toList();
         var metadata = pod.path("metadata");
         var failure = failure(pod);
         return new AgentPod(
-                metadata.path("name").asText(),
+                KubeObjects.name(pod),
                 metadata.path("uid").asText(),
                 node,
-                metadata.path("labels").path(PodTemplates.COMPONENT).asText(),
+                KubeObjects.label(pod, PodTemplates.COMPONENT),
                 ObjectDiff.hashOf(pod),
-                List.copyOf(arguments),
+                arguments,
                 !metadata.at("/ownerReferences/0/kind")
                         .asText()
                         .equals(ManagedResourceKind.DAEMON_SET.kindName()),
                 phase(pod),
-                pod.at("/status/conditions")
-                        .valueStream()
-                        .anyMatch(each ->
-                                each.path("type").asText().equals("Ready")
-                                        && each.path("status").asText().equals("True")),
+                KubeObjects.isTrue(pod, "Ready"),
                 failure.message(),
                 failure.exitCode());
     }
@@ -128,7 +123,7 @@ public record AgentPod(
     }
 
     private static Phase phase(JsonNode pod) {
-        if (pod.path("metadata").hasNonNull("deletionTimestamp")) {
+        if (KubeObjects.isTerminating(pod)) {
             return Phase.DELETED;
         }
         if (!pod.path("spec").hasNonNull("nodeName")) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.kube.model.AgentPod.Phase;
@@ -169,7 +170,7 @@ final class AgentWorkloadPlanner {
     }
 
     private static boolean isObserved(JsonNode set) {
-        return !ObjectDiff.isTerminating(set)
+        return !KubeObjects.isTerminating(set)
                 && set.at("/status/observedGeneration").asLong()
                         >= set.at("/metadata/generation").asLong();
     }
@@ -316,7 +317,7 @@ final class AgentWorkloadPlanner {
                         ? node.edge()
                         : !node.edge()
                                 && (pod.isCloudPod()
-                                        ? !cloud.isMissingNode() && !ObjectDiff.isTerminating(cloud)
+                                        ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
                                         : templates.containsKey(pod.component())));
     }
 

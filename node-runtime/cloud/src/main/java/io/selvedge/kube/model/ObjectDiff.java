@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.model.Bytes;
@@ -39,27 +40,22 @@ final class ObjectDiff {
         }
         for (var each : desired) {
             var object = hashed(each);
-            var existing = unmatched.remove(object.at("/metadata/name").asText());
+            var existing = unmatched.remove(KubeObjects.name(object));
             if (existing == null || !containsAll(existing, object)) {
                 writes.add(new KubeWriteRequest.Apply(kind, object));
             }
         }
         unmatched.forEach((name, object) -> {
-            var metadata = object.path("metadata");
-            if (metadata.path("labels")
-                            .path(ManagedResourceKind.MANAGED_BY_LABEL)
-                            .asText()
+            
+            if (KubeObjects.label(object, ManagedResourceKind.MANAGED_BY_LABEL)
                             .equals(ManagedResourceKind.MANAGER)
-                    && !isTerminating(object)) {
-                writes.add(new KubeWriteRequest.Delete(kind, name, metadata.path("uid").asText()));
+                    && !KubeObjects.isTerminating(object)) {
+                writes.add(new KubeWriteRequest.Delete(kind, name, object.at("/metadata/uid").asText()));
             }
         });
         return writes;
     }
 
-    static boolean isTerminating(JsonNode object) {
-        return object.path("metadata").hasNonNull("deletionTimestamp");
-    }
 
     /**
      * Returns a copy of the object with an annotation that contains a hash of its content. The
@@ -73,7 +69,7 @@ final class ObjectDiff {
     }
 
     static String hashOf(JsonNode object) {
-        return object.at("/metadata/annotations").path(HASH_ANNOTATION).asText();
+        return KubeObjects.annotation(object, HASH_ANNOTATION);
     }
 
     static String digest(String text) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
@@ -42,10 +43,7 @@ public final class ClusterSetTokenClient implements AutoCloseable {
 
     /** Sets {@code spec.token} of a Cluster object, or removes the field if the token is empty. */
     public synchronized void writeToken(String cluster, String token) throws IOException {
-        var object = KubeApiClient.JSON.createObjectNode();
-        object.put("apiVersion", IntentObjectKind.CLUSTER.apiVersion())
-                .put("kind", IntentObjectKind.CLUSTER.kindName());
-        object.putObject("metadata").put("name", cluster);
+        var object = KubeObjects.create(IntentObjectKind.CLUSTER, cluster);
         var patch = KubeApiClient.JSON.createObjectNode();
         patch.putObject("spec").put("token", token.isEmpty() ? null : token);
         try {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
+import io.selvedge.kube.client.KubeApiClient;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.DeclaredObject;
@@ -42,7 +43,7 @@ public final class OperatorObjectCache implements ObjectListener {
     private static final String ARGUMENT_PREFIX = AgentAnnotationTranslator.ANNOTATION_PREFIX;
     private static final int ARGUMENTS_MAX = 40;
     private static final int VALUE_MAX = 64;
-    private static final ObjectMapper JSON = new ObjectMapper();
+    
 
     private record CachedFabric(String uid, OperatorInputs.@Nullable AgentPodSettings workloads) {}
 
@@ -273,7 +274,7 @@ public final class OperatorObjectCache implements ObjectListener {
         return fabric.get("spec", "workloads") instanceof Map<?, ?> spec
                         && spec.get("image") instanceof String
                 ? new OperatorInputs.AgentPodSettings(
-                        JSON.valueToTree(spec),
+                        KubeApiClient.JSON.valueToTree(spec),
                         Objects.requireNonNullElse(fabric.getMetadata().getGeneration(), 0L))
                 : null;
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
@@ -171,12 +172,12 @@ record FabEdgeClusterSetMigration(boolean isMember, Intent intent, List<ObjectNo
             services.clear();
         }
         pods.removeAll(services);
-        return new MemberClusterRanges(KubeApiClient.name(cluster), pods, services);
+        return new MemberClusterRanges(KubeObjects.name(cluster), pods, services);
     }
 
     private static void addExportNotes(JsonNode service, List<String> notes) {
-        var namespace = service.at("/metadata/namespace").asText();
-        var id = namespace + "/" + KubeApiClient.name(service);
+        var namespace = KubeObjects.namespace(service);
+        var id = namespace + "/" + KubeObjects.name(service);
         var type = service.at("/spec/type").asText();
         if (namespace.startsWith("kube-")) {
             notes.add(
@@ -207,7 +208,7 @@ record FabEdgeClusterSetMigration(boolean isMember, Intent intent, List<ObjectNo
         var waiting =
                 members().stream()
                         .filter(each -> !hasJoined(each))
-                        .map(KubeApiClient::name)
+                        .map(KubeObjects::name)
                         .toList();
         if (!waiting.isEmpty()) {
             steps.add(
@@ -240,16 +241,12 @@ record FabEdgeClusterSetMigration(boolean isMember, Intent intent, List<ObjectNo
     /** Returns the Cluster objects of the members. FabEdge also creates one for the host. */
     private List<ObjectNode> members() {
         return ofKind("Cluster")
-                .filter(each -> !isMember && !KubeApiClient.name(each).equals(self()))
+                .filter(each -> !isMember && !KubeObjects.name(each).equals(self()))
                 .toList();
     }
 
     private static boolean hasJoined(JsonNode object) {
-        return object.at("/status/conditions")
-                .valueStream()
-                .anyMatch(each ->
-                        each.path("type").asText().equals("Joined")
-                                && each.path("status").asText().equals("True"));
+        return KubeObjects.isTrue(object, "Joined");
     }
 
     private String self() {
@@ -257,7 +254,7 @@ record FabEdgeClusterSetMigration(boolean isMember, Intent intent, List<ObjectNo
     }
 
     private Stream<ObjectNode> ofKind(String kind) {
-        return objects.stream().filter(each -> each.path("kind").asText().equals(kind));
+        return objects.stream().filter(each -> KubeObjects.kind(each).equals(kind));
     }
 
     private static SortedSet<Cidr> cidrs(JsonNode list) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -125,7 +126,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      */
     public void migrate(String node) throws IOException {
         requireMigratable(node);
-        cluster.send("DELETE", PODS + "/give-back-" + node, null);
+        cluster.delete(PODS + "/give-back-" + node);
         label(node, null, false);
     }
 
@@ -156,7 +157,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         requireMigrated(node);
         var pod = FabEdgeRollbackPod.forNode(node, fabric().at("/spec/workloads"));
         label(node, "returning", false);
-        if (cluster.send("GET", PODS + "/" + KubeApiClient.name(pod), null).isMissingNode()) {
+        if (cluster.get(PODS + "/" + KubeObjects.name(pod)).isMissingNode()) {
             cluster.send("POST", PODS, pod);
         }
     }
@@ -165,7 +166,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     public void requireMigrated(String node) throws IOException {
         requirePrepared();
         fabric();
-        if (!cluster.send("GET", NODES + node, null)
+        if (!cluster.get(NODES + node)
                 .at("/metadata/annotations")
                 .has(NodeManifestParser.MIGRATION)) {
             throw new IOException(
@@ -202,7 +203,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      */
     public @Nullable String pollRollback(String node) throws IOException {
         var path = PODS + "/give-back-" + node;
-        var pod = cluster.send("GET", path, null);
+        var pod = cluster.get(path);
         if (AgentPod.isMirror(pod)) {
             throw new IOException(
                     "the pod give-back-%s was created by the kubelet of %s and cannot be trusted; check that node"
@@ -210,7 +211,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         }
         if (pod.at("/status/phase").asText().equals("Succeeded")) {
             label(node, FabEdgeOperatorDeployment.PENDING, false);
-            cluster.send("DELETE", path, null);
+            cluster.delete(path);
             return null;
         }
         return describe(AgentPod.of(pod));
@@ -226,14 +227,14 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         var objects = new ArrayList<ObjectNode>();
         for (var object : topology) {
             var copy = object.deepCopy();
-            if (copy.path("kind").asText().equals("Cluster")) {
+            if (KubeObjects.kind(copy).equals("Cluster")) {
                 // FabEdgeClusterSetMigration checks these CIDRs, so that an overlap still gives a
                 // report.
                 copy.withObject("/spec").remove("cidrs");
             }
             objects.add(copy);
         }
-        if (objects.stream().noneMatch(object -> object.path("kind").asText().equals("Fabric"))) {
+        if (objects.stream().noneMatch(object -> KubeObjects.kind(object).equals("Fabric"))) {
             var connector =
                     objects.stream()
                             .filter(object ->
@@ -245,14 +246,14 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                                             "no Node has the label "
                                                     + IntentAssembler.CONNECTOR_LABEL
                                                     + ": add it to the connector node"));
-            objects.add(operator.fabric(KubeApiClient.name(connector)));
+            objects.add(operator.fabric(KubeObjects.name(connector)));
         }
         var declared = new ArrayList<IntentSourceReadResult.Snapshot>();
         for (var object : objects) {
-            var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
+            var kind = KubeObjects.kind(object).toLowerCase(Locale.ROOT);
             declared.add(
                     ManifestReader.read(
-                            kind + "/" + KubeApiClient.name(object), object.toString()));
+                            kind + "/" + KubeObjects.name(object), object.toString()));
         }
         var result =
                 EffectiveIntentBuilder.assembleWithoutFallback(
@@ -275,7 +276,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      *     node
      */
     private void label(String name, @Nullable String value, boolean markOrigin) throws IOException {
-        if (!(cluster.send("GET", NODES + name, null) instanceof ObjectNode node)) {
+        if (!(cluster.get(NODES + name) instanceof ObjectNode node)) {
             throw new IOException("Node " + name + " does not exist in this cluster");
         }
         if (markOrigin) {
@@ -310,7 +311,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     }
 
     private FabEdgeOperatorDeployment operator() throws IOException {
-        if (cluster.send("GET", deployment(), null) instanceof ObjectNode deployment) {
+        if (cluster.get(deployment()) instanceof ObjectNode deployment) {
             return new FabEdgeOperatorDeployment(deployment);
         }
         throw new IOException(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentObjectKind;
@@ -77,12 +78,7 @@ public record FabEdgeOperatorDeployment(ObjectNode deployment) {
      * connector.
      */
     ObjectNode fabric(String connector) {
-        var fabric =
-                KubeApiClient.JSON
-                        .createObjectNode()
-                        .put("apiVersion", IntentObjectKind.FABRIC.apiVersion())
-                        .put("kind", "Fabric");
-        fabric.withObject("metadata").put("name", flag("cluster"));
+        var fabric = KubeObjects.create(IntentObjectKind.FABRIC, flag("cluster"));
         var spec = fabric.withObject("spec").put("cloudCNI", flag("cni-type"));
         list("cluster-cidr").forEach(spec.withArray("clusterCIDRs")::add);
         list("connector-subnets").forEach(spec.withArray("serviceCIDRs")::add);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
@@ -27,7 +28,7 @@ record FabEdgeTunnels(String name, JsonNode config) {
      * FabEdge tunnel configuration.
      */
     static @Nullable FabEdgeTunnels fromConfigMap(JsonNode configMap) throws IOException {
-        var map = KubeApiClient.name(configMap);
+        var map = KubeObjects.name(configMap);
         var text = configMap.path("data").path("tunnels.yaml");
         if (!text.isTextual()
                 || !(map.startsWith(AGENT_CONFIG_PREFIX) || map.equals("connector-config"))) {
@@ -58,8 +59,6 @@ record FabEdgeTunnels(String name, JsonNode config) {
     }
 
     SortedSet<String> texts(String field) {
-        var texts = new TreeSet<String>();
-        config.path(field).forEach(each -> texts.add(each.asText()));
-        return texts;
+        return new TreeSet<>(KubeObjects.texts(config.path(field)));
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -97,7 +98,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         }
         var directory = state.resolve("authority");
         if (Files.notExists(directory)
-                && !installAuthority(directory, KubeApiClient.name(fabrics.getFirst()))) {
+                && !installAuthority(directory, KubeObjects.name(fabrics.getFirst()))) {
             return "the authority Secret: run 'kubectl -n selvedge create secret generic"
                     + " authority --from-file=DIRECTORY'";
         }
@@ -112,7 +113,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             new AuthorityDirectory(directory)
                     .deny(revoked.at("/data/nodes").asText().lines().toList());
         }
-        cluster.send("DELETE", SECRETS + "/authority", null);
+        cluster.delete(SECRETS + "/authority");
         AtomicFile.write(
                 config,
                 """
@@ -229,8 +230,8 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         var manifests = Files.createTempDirectory("cluster");
         try {
             for (var object : objects) {
-                var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
-                var file = manifests.resolve(kind + "-" + KubeApiClient.name(object) + ".json");
+                var kind = KubeObjects.kind(object).toLowerCase(Locale.ROOT);
+                var file = manifests.resolve(kind + "-" + KubeObjects.name(object) + ".json");
                 Files.writeString(file, object.toPrettyString());
             }
             var journal = JournalSettings.parse("h2", "", authority.path());

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -86,9 +87,7 @@ public record NodeMetadataCleanup(KubeApiClient cluster) {
     }
 
     private void send(String node, ObjectNode patch) {
-        var object =
-                KubeApiClient.JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Node");
-        object.putObject("metadata").put("name", node);
+        var object = KubeObjects.create(IntentObjectKind.NODE, node);
         try {
             var _ =
                     cluster.resource(IntentObjectKind.NODE, object)

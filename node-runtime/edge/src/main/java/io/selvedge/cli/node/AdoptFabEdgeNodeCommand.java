@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -38,12 +39,11 @@ import picocli.CommandLine.Spec;
             "After stopping the FabEdge agent and before starting the Selvedge node:",
             "  selvedge node adopt"
         })
-final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
+final class AdoptFabEdgeNodeCommand extends CliCommand {
     private static final int IKE_PORT = 500;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private RequireStoppedAgentOptions node = new RequireStoppedAgentOptions();
+    @Mixin private DryRunOption dryRun;
+    @Mixin private RequireStoppedAgentOptions node;
 
     @Override
     public Integer call() throws IOException {
@@ -56,7 +56,7 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
             }
             if (dryRun.isSet()) {
                 return dryRun.report(
-                        spec.commandLine().getOut(),
+                        out(),
                         "would take over bridge %s with the CIDRs %s from FabEdge"
                                 .formatted(attachment.bridge(), attachment.podCidrs()));
             }
@@ -70,7 +70,7 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
             }
             fabEdge.adopt();
             CommandResultPrinter.print(
-                    spec.commandLine().getOut(),
+                    out(),
                     ("FabEdge's routes, chains, sets and CNI conflist were backed up"
                                     + " to %s; the pods remain on bridge %s with the CIDRs %s")
                             .formatted(

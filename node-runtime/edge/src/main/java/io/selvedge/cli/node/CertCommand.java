@@ -70,8 +70,6 @@ final class CertCommand extends CommandGroup {
             Instant notBefore,
             Instant notAfter) {}
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
     @Command(
             description =
                     "Show the node's certificate and the certificates of the CAs"
@@ -108,7 +106,7 @@ final class CertCommand extends CommandGroup {
                             ? "never expires"
                             : Terminal.time(each.notAfter()));
         }
-        output.print(spec.commandLine().getOut(), table::toString, () -> new Output(all));
+        output.print(out(), table::toString, () -> new Output(all));
         return ExitCode.DONE.code();
     }
 
@@ -160,8 +158,7 @@ final class CertCommand extends CommandGroup {
             throw new CommandException(
                     ExitCode.FAILED, subject + " is not valid: " + String.join("; ", problems));
         }
-        CommandResultPrinter.print(spec.commandLine().getOut(), subject + " is valid");
-        return ExitCode.DONE.code();
+        return done(subject + " is valid");
     }
 
     private static CertificateSummary summary(X509Certificate certificate)

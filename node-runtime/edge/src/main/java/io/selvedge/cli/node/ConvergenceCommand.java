@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.OutputOption;
@@ -23,10 +24,9 @@ import picocli.CommandLine.Spec;
             "On an edge node, only that node is checked. Exits with 1 if a node is outdated or does not respond."
         },
         footer = {"  selvedge convergence", "  selvedge convergence -o json"})
-public final class ConvergenceCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class ConvergenceCommand extends CliCommand {
     @Mixin private final FabricQueryClient api;
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private OutputOption output;
 
     public ConvergenceCommand(FabricQueryClient api) {
         this.api = api;
@@ -40,7 +40,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         outdated.forEach(table::row);
         long nodes = answer.nodes();
         output.print(
-                spec.commandLine().getOut(),
+                out(),
                 () ->
                         "%s%d of %d nodes have applied the latest records\n"
                                 .formatted(table.toCompactString(), nodes - outdated.size(), nodes),

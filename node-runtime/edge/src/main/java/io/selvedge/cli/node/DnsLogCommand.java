@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -29,11 +30,9 @@ import picocli.CommandLine.Spec;
                 "Stream the queries that the local node's DNS server answers. The"
                         + " server only logs queries while this command runs.",
         footer = {"  selvedge dns-log", "  selvedge dns-log --seconds 60 -o json"})
-public final class DnsLogCommand implements Callable<Integer> {
+public final class DnsLogCommand extends CliCommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final String ROW_FORMAT = "%-19s  %-15s  %-3s  %-8s  %-8s  %-5s  %s%n";
-
-    @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
     @Option(
@@ -42,7 +41,7 @@ public final class DnsLogCommand implements Callable<Integer> {
             description = "Number of seconds to run (default: 10).")
     private int seconds = 10;
 
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private OutputOption output;
 
     @Override
     public Integer call() throws IOException {
@@ -50,11 +49,11 @@ public final class DnsLogCommand implements Callable<Integer> {
             throw new CommandException(
                     ExitCode.USAGE, "--seconds must be at least 1, but is %d".formatted(seconds));
         }
-        var out = spec.commandLine().getOut();
+        
         var seen = queriesFrom(0);
         long next = seen.isEmpty() ? 0 : seen.getLast().number() + 1;
         if (!output.isStructured()) {
-            out.printf(ROW_FORMAT, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME")
+            out().printf(ROW_FORMAT, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME")
                     .flush();
         }
         for (long polls = Duration.ofSeconds(seconds).dividedBy(POLL_INTERVAL);
@@ -63,15 +62,14 @@ public final class DnsLogCommand implements Callable<Integer> {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             for (var query : queriesFrom(next)) {
                 if (next > 0 && query.number() > next) {
-                    spec.commandLine()
-                            .getErr()
+                    err()
                             .printf(
                                     "(%d queries were skipped because they arrived too fast)%n",
                                     query.number() - next)
                             .flush();
                 }
                 next = query.number() + 1;
-                out.print(
+                out().print(
                         output.isStructured()
                                 ? output.streamItem(query)
                                 : ROW_FORMAT.formatted(
@@ -83,7 +81,7 @@ public final class DnsLogCommand implements Callable<Integer> {
                                         query.type(),
                                         query.name()));
             }
-            out.flush();
+            out().flush();
         }
         return ExitCode.DONE.code();
     }

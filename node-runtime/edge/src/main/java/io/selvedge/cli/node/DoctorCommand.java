@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.OutputOption;
@@ -36,16 +37,14 @@ import picocli.CommandLine.Spec;
             "On an edge node, only that node is checked. Exits with 1 if there is an error."
         },
         footer = {"  selvedge doctor", "  selvedge doctor edge1 -o json"})
-public final class DoctorCommand implements Callable<Integer> {
-
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class DoctorCommand extends CliCommand {
 
     @Parameters(arity = "0..1", paramLabel = "NAME", description = "Check only this node or site.")
     private @Nullable String name;
 
     @Mixin private final FabricQueryClient api;
-    @Mixin private OutputOption output = new OutputOption();
-    @Mixin private WatchOption watch = new WatchOption();
+    @Mixin private OutputOption output;
+    @Mixin private WatchOption watch;
 
     public DoctorCommand(FabricQueryClient api) {
         this.api = api;

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.CliCommand;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -17,8 +19,7 @@ import picocli.CommandLine.Spec;
         name = "help",
         description = "Show help for a command. This is the same as the command's --help option.",
         footer = {"  selvedge help", "  selvedge help node install"})
-final class HelpCommand implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
+final class HelpCommand extends CliCommand {
 
     @Parameters(
             arity = "0..*",
@@ -27,7 +28,7 @@ final class HelpCommand implements Runnable {
     private List<String> names = List.of();
 
     @Override
-    public void run() {
+    public Integer call() {
         var line = spec.parent().commandLine();
         for (var name : names) {
             var next = line.getSubcommands().get(name);
@@ -39,6 +40,7 @@ final class HelpCommand implements Runnable {
             }
             line = next;
         }
-        line.usage(spec.commandLine().getOut());
+        line.usage(out());
+return ExitCode.DONE.code();
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -55,7 +56,7 @@ import picocli.CommandLine.Spec;
             "In a pod on an edge node, with the output of 'selvedge invite --tokens':",
             "  selvedge join selvedge-join-YXNrPTE5Mg --token-file /var/run/secrets/selvedge/token"
         })
-public final class JoinCommand implements Callable<Integer> {
+public final class JoinCommand extends CliCommand {
     private static final int TOKEN_MAX = 16 * 1024;
 
     @Parameters(
@@ -83,8 +84,7 @@ public final class JoinCommand implements Callable<Integer> {
                             + " joined as that Node.")
     private @Nullable Path tokenFile;
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException {
@@ -98,7 +98,7 @@ public final class JoinCommand implements Callable<Integer> {
                 }
             }
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would ask to join this host to fabric %s, and store its keys in %s"
                             .formatted(endpoint.fabric(), directory));
         }
@@ -116,16 +116,14 @@ public final class JoinCommand implements Callable<Integer> {
             }
             return ExitCode.DONE.code();
         } catch (JoinRejectedException rejected) {
-            throw new CommandException(
-                    ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
+            throw new CommandException(ExitCode.REFUSED, rejected);
         }
     }
 
     private void finishSetup(JoinServerInfo endpoint, NodeGrant grant) throws IOException {
         var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
         var roles = Texts.join(" ", grant.roles());
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
+        CommandResultPrinter.print(out(),
                 ("this host joined as node %s of fabric %s (roles: %s, fabric"
                                 + " address: %s); its keys are in %s")
                         .formatted(
@@ -134,7 +132,7 @@ public final class JoinCommand implements Callable<Integer> {
                                 roles,
                                 grant.fabricAddress(),
                                 directory),
-                next.toArray(String[]::new));
+                next);
     }
 
     /**

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ConfirmationPrompt;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Spec;
             "To prepare one, run 'selvedge revoke NODE --prepare FILE' on a cloud node."
         },
         footer = "  selvedge revoke --from edge9.revocation")
-public final class LocalRevokeCommand implements Callable<Integer> {
+public final class LocalRevokeCommand extends CliCommand {
     public static final String FROM_HELP =
             "Pass a prepared revocation to the local node, which spreads it even without the cloud. Use - for the standard input.";
 
@@ -44,14 +45,13 @@ public final class LocalRevokeCommand implements Callable<Integer> {
     @Option(names = "--from", required = true, paramLabel = "FILE", description = FROM_HELP)
     private Path from = Path.of("");
 
-    @Mixin private NodeSocketClient node = new NodeSocketClient();
-    @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private NodeSocketClient node;
+    @Mixin private ConfirmationPrompt prompt;
+    @Mixin private DryRunOption dryRun;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        return apply(from, node.requirePath(), prompt, dryRun, spec.commandLine().getOut());
+        return apply(from, node.requirePath(), prompt, dryRun, out());
     }
 
     /** Returns the content of the file for a prepared revocation: one line, which can be pasted. */

@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import static io.selvedge.model.EnumNames.lower;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.model.Texts;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
@@ -39,12 +40,11 @@ import picocli.CommandLine.Spec;
             "On a cloud node, the same command shows the whole fabric."
         },
         footer = {"  selvedge status", "  selvedge status -o json"})
-public final class LocalStatusCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private NodeSocketClient node = new NodeSocketClient();
-    @Mixin private OutputOption output = new OutputOption();
-    @Mixin private WatchOption watch = new WatchOption();
-    @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
+public final class LocalStatusCommand extends CliCommand {
+    @Mixin private NodeSocketClient node;
+    @Mixin private OutputOption output;
+    @Mixin private WatchOption watch;
+    @Mixin private HealthWaitOptions healthWait;
 
     LocalStatusCommand() {}
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
@@ -38,13 +39,12 @@ import picocli.CommandLine.Spec;
             "  selvedge node install",
             "  selvedge node install --config /etc/selvedge/node.conf --root /mnt/image"
         })
-final class NodeInstallCommand implements Callable<Integer> {
+final class NodeInstallCommand extends CliCommand {
     private static final Path LOCAL_ROOT = Path.of("/");
 
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private DryRunOption dryRun;
 
-    @Mixin private NodeConfigOption node = new NodeConfigOption();
+    @Mixin private NodeConfigOption node;
 
     @Option(
             names = "--root",
@@ -68,7 +68,7 @@ final class NodeInstallCommand implements Callable<Integer> {
         var filterFile = underRoot(filter);
         if (dryRun.isSet()) {
             return dryRun.report(
-                    spec.commandLine().getOut(),
+                    out(),
                     "would install the systemd units and the boot-time firewall under " + root);
         }
         if (!Files.exists(filterFile)) {
@@ -77,10 +77,10 @@ final class NodeInstallCommand implements Callable<Integer> {
         var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
         var units = new SystemdUnits(root);
         units.write(filter, leases, command);
-        var out = spec.commandLine().getOut();
+        
         var replaced = units.suppressedUnits();
         if (!replaced.isEmpty()) {
-            out.printf(
+            out().printf(
                     "%s will no longer start at boot, because Selvedge's IKE daemon"
                             + " needs UDP ports 500 and 4500; any VPN that depends on it will"
                             + " stop working%n",
@@ -89,14 +89,14 @@ final class NodeInstallCommand implements Callable<Integer> {
         var done = "installed under %s: the node agent will start at each boot".formatted(root);
         if (root.equals(LOCAL_ROOT)) {
             CommandResultPrinter.print(
-                    out,
+                    out(),
                     done,
                     "to start it now: systemctl daemon-reload && systemctl start selvedge-filter"
                             + " selvedge",
                     "to check its status: systemctl status selvedge");
         } else {
             CommandResultPrinter.print(
-                    out,
+                    out(),
                     done,
                     "the directory %s must also exist on the target host"
                             .formatted(program.dist()));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -40,10 +41,9 @@ import picocli.CommandLine.Spec;
             "  selvedge node uninstall",
             "  selvedge node uninstall --purge"
         })
-final class NodeUninstallCommand implements Callable<Integer> {
-    @Mixin private DryRunOption dryRun = new DryRunOption();
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private RequireStoppedAgentOptions node = new RequireStoppedAgentOptions();
+final class NodeUninstallCommand extends CliCommand {
+    @Mixin private DryRunOption dryRun;
+    @Mixin private RequireStoppedAgentOptions node;
 
     @Option(
             names = "--purge",
@@ -74,7 +74,7 @@ final class NodeUninstallCommand implements Callable<Integer> {
             }
             if (dryRun.isSet()) {
                 return dryRun.report(
-                        spec.commandLine().getOut(),
+                        out(),
                         "would remove Selvedge's tunnels, network interfaces, routes, firewall"
                                 + " rules, CNI conflist and systemd units",
                         (purge && !settings.all().hasPath("intent")
@@ -98,12 +98,9 @@ final class NodeUninstallCommand implements Callable<Integer> {
                                 .formatted(settings.enrollment(), settings.dataDir()));
             }
         }
-        CommandResultPrinter.print(
-                spec.commandLine().getOut(),
-                "removed Selvedge's tunnels, network interfaces, routes, firewall"
+        return done("removed Selvedge's tunnels, network interfaces, routes, firewall"
                         + " rules, CNI conflist and systemd units",
-                next.toArray(String[]::new));
-        return ExitCode.DONE.code();
+                next);
     }
 
     /**

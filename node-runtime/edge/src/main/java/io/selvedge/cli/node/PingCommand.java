@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.NamespaceOption;
@@ -31,8 +32,7 @@ import picocli.CommandLine.Spec;
             "Exits with 1 if no reply is received."
         },
         footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})
-public final class PingCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class PingCommand extends CliCommand {
     @Mixin private final FabricQueryClient api;
 
     @Parameters(
@@ -55,8 +55,8 @@ public final class PingCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE}).")
     private int count = 5;
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private NamespaceOption namespace;
+    @Mixin private OutputOption output;
 
     public PingCommand(FabricQueryClient api) {
         this.api = api;
@@ -73,7 +73,7 @@ public final class PingCommand implements Callable<Integer> {
                         .mapToDouble(each -> each)
                         .filter(each -> each >= 0)
                         .summaryStatistics();
-        output.print(spec.commandLine().getOut(), () -> text(reply, times), () -> reply);
+        output.print(out(), () -> text(reply, times), () -> reply);
         return (times.getCount() == 0 ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.NamespaceOption;
@@ -37,8 +38,7 @@ import picocli.CommandLine.Spec;
             "  selvedge resolve till.shop.svc.global --from edge1",
             "  selvedge resolve _web._tcp.till.shop -t SRV -o json"
         })
-public final class ResolveCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class ResolveCommand extends CliCommand {
     @Mixin private final FabricQueryClient api;
 
     @Parameters(
@@ -63,8 +63,8 @@ public final class ResolveCommand implements Callable<Integer> {
                             + " that node, by name or IP address.")
     private @Nullable String from;
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private NamespaceOption namespace;
+    @Mixin private OutputOption output;
 
     public ResolveCommand(FabricQueryClient api) {
         this.api = api;
@@ -79,7 +79,7 @@ public final class ResolveCommand implements Callable<Integer> {
                         type,
                         from == null ? null : namespace.qualify(from));
         var answer = api.query(request, DnsResolveReply.class);
-        output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
+        output.print(out(), () -> text(answer), () -> answer);
         boolean failed = answer.records().isEmpty() || answer.podError() != null;
         return (failed ? ExitCode.FAILED : ExitCode.DONE).code();
     }

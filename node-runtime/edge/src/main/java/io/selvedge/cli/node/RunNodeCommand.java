@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Spec;
         },
         description = "Run the node agent. Established tunnels stay up when the agent stops.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
-public final class RunNodeCommand implements Callable<Integer> {
+public final class RunNodeCommand extends CliCommand {
     @Option(
             names = "--config",
             paramLabel = "FILE",
@@ -60,8 +61,6 @@ public final class RunNodeCommand implements Callable<Integer> {
             })
     private boolean print;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException {
         var config = this.config;
@@ -75,8 +74,8 @@ public final class RunNodeCommand implements Callable<Integer> {
             return run(config);
         }
         var identity = NodeIdentity.load(NodeSettings.load(config).enrollment());
-        var out = spec.commandLine().getOut();
-        NodeLauncher.current().command(identity, config).forEach(out::println);
+        
+        NodeLauncher.current().command(identity, config).forEach(out()::println);
         return ExitCode.DONE.code();
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.NamespaceOption;
@@ -34,8 +35,7 @@ import picocli.CommandLine.Spec;
             "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
-public final class ServiceCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class ServiceCommand extends CliCommand {
     @Mixin private final FabricQueryClient api;
 
     @Parameters(paramLabel = "NAME", description = "The service, as NAME or NAMESPACE/NAME.")
@@ -50,8 +50,8 @@ public final class ServiceCommand implements Callable<Integer> {
                             + " that node, by name or IP address.")
     private @Nullable String from;
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private NamespaceOption namespace;
+    @Mixin private OutputOption output;
 
     public ServiceCommand(FabricQueryClient api) {
         this.api = api;
@@ -64,7 +64,7 @@ public final class ServiceCommand implements Callable<Integer> {
                 api.query(
                         new Service(service, from == null ? null : namespace.qualify(from)),
                         ServiceEndpointsReply.class);
-        output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
+        output.print(out(), () -> text(answer), () -> answer);
         return (answer.ports().stream().anyMatch(ServiceCommand::lacksEndpoint)
                         ? ExitCode.FAILED
                         : ExitCode.DONE)

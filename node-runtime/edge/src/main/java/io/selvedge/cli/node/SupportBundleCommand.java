@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import com.typesafe.config.ConfigRenderOptions;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
@@ -50,7 +51,7 @@ import picocli.CommandLine.Spec;
                     + " tokens or invitations."
         },
         footer = "  selvedge support-bundle --to edge1.zip")
-public final class SupportBundleCommand implements Callable<Integer> {
+public final class SupportBundleCommand extends CliCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_MAX = 2 << 20;
     private static final Pattern SECRET =
@@ -64,9 +65,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
     private interface BundleSource {
         String read() throws IOException;
     }
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private NodeConfigOption node = new NodeConfigOption();
+    @Mixin private NodeConfigOption node;
 
     @Option(
             names = "--to",
@@ -85,7 +84,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
             AtomicFile.writeSecret(Path.of(to), bytes);
         }
         CommandResultPrinter.print(
-                spec.commandLine().getErr(),
+                err(),
                 "wrote a support bundle of %d kB%s"
                         .formatted(
                                 bytes.length / 1000,

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.node.status.BuildVersion;
@@ -17,19 +18,17 @@ import picocli.CommandLine.Spec;
         name = "version",
         description = "Show the Selvedge and Java versions.",
         footer = "  selvedge version -o json")
-public final class VersionCommand implements Callable<Integer> {
+public final class VersionCommand extends CliCommand {
     /** The versions of Selvedge and of Java, from {@code selvedge version}. */
     record Output(String version, String java) {}
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private OutputOption output;
 
     @Override
     public Integer call() throws IOException {
         var facts = new Output(BuildVersion.read(), Runtime.version().toString());
         var line = line();
-        output.print(spec.commandLine().getOut(), () -> line, () -> facts);
+        output.print(out(), () -> line, () -> facts);
         return ExitCode.DONE.code();
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
@@ -42,8 +43,7 @@ import picocli.CommandLine.Spec;
             "  selvedge why-not 10.244.1.9 10.244.2.7 --explain",
             "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
         })
-public final class WhyNotCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public final class WhyNotCommand extends CliCommand {
 
     @Mixin private final FabricQueryClient api;
 
@@ -76,8 +76,8 @@ public final class WhyNotCommand implements Callable<Integer> {
             description = "Show every link in both directions, with the records that configure it.")
     private boolean explain;
 
-    @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private NamespaceOption namespace;
+    @Mixin private OutputOption output;
 
     public WhyNotCommand(FabricQueryClient api) {
         this.api = api;
@@ -92,7 +92,7 @@ public final class WhyNotCommand implements Callable<Integer> {
             answer = api.query(request, ExplainReply.class);
         }
         output.print(
-                spec.commandLine().getOut(),
+                out(),
                 () ->
                         explain
                                 ? PathCheckFormatter.allLinks(withNodeNames(answer))
@@ -112,8 +112,7 @@ public final class WhyNotCommand implements Callable<Integer> {
                             namespace.qualify(given.server()), given.port(), given.protocol());
             return (port == null ? target : target.withPort(port)).toString();
         } catch (IllegalArgumentException invalid) {
-            throw new CommandException(
-                    ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
+            throw new CommandException(ExitCode.USAGE, invalid);
         }
     }
 

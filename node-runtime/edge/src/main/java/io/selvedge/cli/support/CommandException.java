@@ -20,6 +20,11 @@ public class CommandException extends RuntimeException {
         this.code = code;
     }
 
+    /** Creates an exception with the message of its cause. */
+    public CommandException(ExitCode code, Exception cause) {
+        this(code, String.valueOf(cause.getMessage()), cause);
+    }
+
     public ExitCode code() {
         return code;
     }

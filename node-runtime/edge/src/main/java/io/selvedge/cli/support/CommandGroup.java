@@ -11,11 +11,10 @@ import picocli.CommandLine.Spec;
  * The base class of CLI commands that only group subcommands. Running such a command without a
  * subcommand is a usage error.
  */
-public abstract class CommandGroup implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
+public abstract class CommandGroup extends CliCommand {
 
     @Override
-    public void run() {
+    public Integer call() {
         var names =
                 spec.subcommands().entrySet().stream()
                         .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())

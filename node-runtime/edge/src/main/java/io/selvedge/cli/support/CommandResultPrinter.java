@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import java.util.List;
 import java.io.PrintWriter;
 
 /**
@@ -14,6 +15,10 @@ public final class CommandResultPrinter {
     public static void print(PrintWriter out, String done, String... nextSteps) {
         out.println(Terminal.wrap(done));
         printNextSteps(out, nextSteps);
+    }
+
+    public static void print(PrintWriter out, String done, List<String> nextSteps) {
+        print(out, done, nextSteps.toArray(String[]::new));
     }
 
     /** Prints additional next steps as list items. */
