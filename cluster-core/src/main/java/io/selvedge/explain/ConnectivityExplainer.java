@@ -155,8 +155,8 @@ public final class ConnectivityExplainer {
     }
 
     private static boolean isConnector(ConnectivityExplainerInputs context, Subject node) {
-        var grant = context.view().grant(node);
-        return grant != null && grant.payload().isConnector();
+        var grant = context.view().nodeGrant(node);
+        return grant != null && grant.isConnector();
     }
 
     /**

@@ -27,9 +27,9 @@ public final class NodeConfigDigest {
             records.add(settings.record());
         }
         addGrant(records, view, node);
-        var grant = view.grant(node);
+        var grant = view.nodeGrant(node);
         if (grant != null) {
-            for (var name : grant.payload().communities()) {
+            for (var name : grant.communities()) {
                 var community = view.communities().get(name);
                 if (community != null) {
                     records.add(community.record());
@@ -45,8 +45,8 @@ public final class NodeConfigDigest {
      * node in the cloud receives all of them; for an edge the result equals {@link #of}.
      */
     public static String expectedOn(View view, Subject node) {
-        var grant = view.grant(node);
-        if (grant == null || grant.payload().isEdge()) {
+        var grant = view.nodeGrant(node);
+        if (grant == null || grant.isEdge()) {
             return of(view, node);
         }
         var records = new TreeSet<String>();

@@ -55,14 +55,14 @@ public record RemoteClusterStatus(
     public static SortedMap<String, RemoteClusterStatus> ofNode(
             View view, Subject self, Map<String, RemoteClusterPath> paths) {
         var set = view.clusterSet();
-        var settings = view.settings();
-        var own = view.grant(self);
+        var settings = view.fabricSettings();
+        var own = view.nodeGrant(self);
         // Such a node sends through its CNI plugin, and its routes follow the connectors' reports.
         boolean followsReports =
                 settings != null
                         && own != null
-                        && !own.payload().isConnector()
-                        && settings.payload().cloud().usesForeignCni(own.payload());
+                        && !own.isConnector()
+                        && settings.cloud().usesForeignCni(own);
         var all = new TreeMap<String, RemoteClusterStatus>();
         paths.forEach((name, path) -> {
             if (set.clusters().containsKey(name)) {
@@ -89,8 +89,8 @@ public record RemoteClusterStatus(
     public static SortedMap<String, RemoteClusterStatus> ofFabric(
             View view, Subject self, Map<String, RemoteClusterPath> paths) {
         var all = ofNode(view, self, paths);
-        var own = view.grant(self);
-        if (own != null && !own.payload().isEdge()) {
+        var own = view.nodeGrant(self);
+        if (own != null && !own.isEdge()) {
             view.clusterSet().clusters().keySet().stream()
                     .filter(name -> !name.equals(view.clusterSet().self()))
                     .forEach(name -> all.computeIfAbsent(name, _ -> reported(view, name)));
@@ -99,12 +99,12 @@ public record RemoteClusterStatus(
     }
 
     private static RemoteClusterStatus reported(View view, String name) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null || !view.clusterSet().arePeers(view.clusterSet().self(), name)) {
             return new RemoteClusterStatus(name, Membership.JOINED, null, null, null);
         }
         var best =
-                settings.payload().connectors().keySet().stream()
+                settings.connectors().keySet().stream()
                         .flatMap(each ->
                                 Stream.ofNullable(view.clusterRoutes(each).clusters().get(name)))
                         .max(

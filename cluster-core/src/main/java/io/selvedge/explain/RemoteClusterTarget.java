@@ -26,7 +26,7 @@ public record RemoteClusterTarget(
 
     /** Returns the target, or null if the text refers to this cluster or to no cluster at all. */
     public static @Nullable RemoteClusterTarget parse(View view, String text) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null || ConnectivityExplainer.find(view, text) != null) {
             return null;
         }
@@ -39,7 +39,7 @@ public record RemoteClusterTarget(
         }
         var parts = text.split("\\.", 2);
         if (!text.matches("(?=.*[a-z])[-a-z0-9]{1,63}\\.[-.a-z0-9]{1,253}")
-                || parts[0].equals(settings.payload().cluster())) {
+                || parts[0].equals(settings.cluster())) {
             return null;
         }
         var cluster = set.clusters().get(parts[0]);

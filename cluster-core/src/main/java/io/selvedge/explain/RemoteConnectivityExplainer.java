@@ -36,7 +36,7 @@ public final class RemoteConnectivityExplainer {
 
     private RemoteConnectivityExplainer(View view, Subject from, RemoteClusterTarget target) {
         this.set = view.clusterSet();
-        this.node = Objects.requireNonNull(view.grant(from)).payload();
+        this.node = Objects.requireNonNull(view.nodeGrant(from));
         this.member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
         this.target = target;
     }

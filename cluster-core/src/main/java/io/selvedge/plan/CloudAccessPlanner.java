@@ -159,9 +159,9 @@ final class CloudAccessPlanner {
 
     /** Returns the grant of an edge that allows traffic with the cloud, or else null. */
     private static @Nullable NodeGrant openEdge(View view, Subject node) {
-        var grant = view.grant(node);
-        return grant != null && grant.payload().isEdge() && !grant.payload().access().denied()
-                ? grant.payload()
+        var grant = view.nodeGrant(node);
+        return grant != null && grant.isEdge() && !grant.access().denied()
+                ? grant
                 : null;
     }
 

@@ -55,28 +55,28 @@ final class ClusterSetPlanner {
      * Returns the plan with the resources for other clusters, or the same plan if there are none.
      */
     Plan addTo(Plan plan, View view) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null || !view.clusterSet().failsClosed()) {
             reset();
             return plan;
         }
         var routes = new TreeMap<Subject, RemoteClusterRoutes>();
         if (!plan.cloud().connectorAddresses().isEmpty()) {
-            settings.payload()
+            settings
                     .connectors()
                     .keySet()
                     .forEach(connector -> routes.put(connector, view.clusterRoutes(connector)));
         }
         var connectors = new TreeMap<>(view.cloudGrants());
         connectors.values().removeIf(grant -> !grant.payload().isConnector());
-        var own = plan.ownAddress() == null ? null : view.grant(plan.self());
+        var own = plan.ownAddress() == null ? null : view.nodeGrant(plan.self());
         var next =
                 new Inputs(
                         plan.self(),
                         view.clusterSet(),
                         view.clusterSetRules().exposedCidrs(),
-                        settings.payload(),
-                        own == null ? null : own.payload(),
+                        settings,
+                        own,
                         connectors,
                         routes);
         if (resources == null || !next.equals(inputs)) {

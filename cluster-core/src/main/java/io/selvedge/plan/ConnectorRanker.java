@@ -40,18 +40,18 @@ public final class ConnectorRanker {
      * come first, and those that are being drained come last.
      */
     public static List<Subject> preferred(Subject node, View view) {
-        var settings = view.settings();
-        var own = view.grant(node);
-        var region = own == null ? "" : own.payload().region();
+        var settings = view.fabricSettings();
+        var own = view.nodeGrant(node);
+        var region = own == null ? "" : own.region();
         var ranks = new HashMap<Subject, Integer>();
         for (var each :
-                settings == null ? Set.<Subject>of() : settings.payload().connectors().keySet()) {
-            var grant = view.grant(each);
-            if (grant != null && grant.payload().isConnector()) {
-                boolean near = region.isEmpty() || region.equals(grant.payload().region());
+                settings == null ? Set.<Subject>of() : settings.connectors().keySet()) {
+            var grant = view.nodeGrant(each);
+            if (grant != null && grant.isConnector()) {
+                boolean near = region.isEmpty() || region.equals(grant.region());
                 ranks.put(
                         each,
-                        (grant.payload().roles().contains(Role.DRAINING) ? 2 : 0) + (near ? 0 : 1));
+                        (grant.roles().contains(Role.DRAINING) ? 2 : 0) + (near ? 0 : 1));
             }
         }
         return preferred(node, ranks.keySet()).stream()
@@ -65,8 +65,8 @@ public final class ConnectorRanker {
      */
     public static List<Subject> forReaching(Subject node, View view) {
         var all = preferred(node, view);
-        var grant = view.grant(node);
-        int limit = grant == null ? 0 : wanted(grant.payload());
+        var grant = view.nodeGrant(node);
+        int limit = grant == null ? 0 : wanted(grant);
         return Stream.concat(
                         view.connectorsOf(node).stream().filter(all::contains),
                         all.stream().limit(limit))

@@ -88,9 +88,9 @@ final class PeeringResolver {
     }
 
     private boolean isConnector(Subject node) {
-        var grant = view.grant(node);
+        var grant = view.nodeGrant(node);
         return grant != null
-                && grant.payload().isConnector()
+                && grant.isConnector()
                 && settings.connectors().containsKey(node);
     }
 
@@ -99,7 +99,7 @@ final class PeeringResolver {
      * connector, regardless of Community membership.
      */
     private boolean usesOtherCni(Subject node) {
-        var grant = view.grant(node);
-        return grant != null && settings.cloud().usesForeignCni(grant.payload());
+        var grant = view.nodeGrant(node);
+        return grant != null && settings.cloud().usesForeignCni(grant);
     }
 }

@@ -59,15 +59,15 @@ final class RemoteClusterPathPlanner {
     /** Returns the plan with the paths to remote clusters, or the same plan if it needs none. */
     @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
     Plan addTo(Plan plan, View view) {
-        var settings = view.settings();
-        var own = view.grant(plan.self());
+        var settings = view.fabricSettings();
+        var own = view.nodeGrant(plan.self());
         if (!view.clusterSet().isMember()
                 || settings == null
                 || own == null
                 || plan.ownAddress() == null) {
             return plan;
         }
-        var next = new Inputs(view.clusterSet(), settings.payload(), own.payload());
+        var next = new Inputs(view.clusterSet(), settings, own);
         if (!next.equals(inputs)) {
             inputs = null; // If planning fails, the next call must not reuse a part of the tunnels.
             result = null;

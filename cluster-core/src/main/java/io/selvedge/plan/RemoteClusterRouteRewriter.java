@@ -24,15 +24,15 @@ public final class RemoteClusterRouteRewriter {
      */
     public static Plan of(Plan plan, View view, Set<Subject> reachable) {
         var cloud = plan.cloud();
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null || cloud.connectorsByRemotePrefix().isEmpty()) {
             return plan;
         }
         var preferred = new HashSet<IpAddress>();
         for (var peer : reachable) {
-            var grant = view.grant(peer);
+            var grant = view.nodeGrant(peer);
             if (grant != null) {
-                preferred.addAll(settings.payload().cloud().probeAddresses(grant.payload()));
+                preferred.addAll(settings.cloud().probeAddresses(grant));
             }
         }
         var order = Comparator.comparing((IpAddress address) -> !preferred.contains(address));

@@ -86,7 +86,7 @@ final class RemoteEdgePlanner {
         var set = view.clusterSet();
         var home = set.own();
         var own = view.grant(plan.self());
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         var membership = view.clusterSetRules().membership();
         if (home == null
                 || own == null
@@ -112,7 +112,7 @@ final class RemoteEdgePlanner {
                 ? null
                 : new Inputs(
                         set,
-                        settings.payload(),
+                        settings,
                         membership,
                         own.payload(),
                         new TrustedPayload<>(here, own.record()),

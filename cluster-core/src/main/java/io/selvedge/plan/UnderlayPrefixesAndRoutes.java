@@ -104,11 +104,11 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
      */
     public SortedMap<Cidr, Cidr> overlaps(View view) {
         var overlaps = new TreeMap<Cidr, Cidr>();
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings != null) {
-            var fabric = new ArrayList<>(settings.payload().clusterCidrs());
-            fabric.addAll(settings.payload().serviceCidrs());
-            fabric.add(settings.payload().fabricCidr());
+            var fabric = new ArrayList<>(settings.clusterCidrs());
+            fabric.addAll(settings.serviceCidrs());
+            fabric.add(settings.fabricCidr());
             if (view.clusterSet().failsClosed()) {
                 fabric.addAll(view.clusterSet().remoteCidrs());
                 fabric.add(ClusterSetAdmission.CONTROL_RANGE);

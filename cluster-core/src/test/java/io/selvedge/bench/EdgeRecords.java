@@ -26,7 +26,7 @@ final class EdgeRecords {
 
     EdgeRecords(LargeFabric fabric) {
         initial = new IndexedRecordSet(signed(fabric.edgeRecords()));
-        current = initial.copy();
+        current = new IndexedRecordSet(initial.records());
         for (int version = 2; version < VERSIONS; version++) {
             versions.addAll(signed(List.of(fabric.endpoint(2, version))));
         }
@@ -58,7 +58,7 @@ final class EdgeRecords {
     SignedRecord next() {
         if (next == versions.size()) {
             next = 0;
-            current = initial.copy();
+            current = new IndexedRecordSet(initial.records());
         }
         return versions.get(next++);
     }

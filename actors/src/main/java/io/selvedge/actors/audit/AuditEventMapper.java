@@ -153,7 +153,7 @@ record AuditEventMapper(
     }
 
     private static String name(SignedRecord record) {
-        return record.header().type() + " " + record.header().subject();
+        return record.type() + " " + record.subject();
     }
 
     /**

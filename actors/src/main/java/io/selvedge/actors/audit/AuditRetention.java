@@ -21,8 +21,6 @@ import java.util.Map;
 public record AuditRetention(Duration period) {
     public static final String FIELD = "selvedge.node.authority.audit-retention";
 
-    /** The rule by which no event expires. */
-    public static final AuditRetention UNLIMITED = new AuditRetention(Duration.ZERO);
 
     /** The event class of each entity kind that has events that expire. */
     static final Map<EntityKind, Class<?>> EVENT_CLASSES =

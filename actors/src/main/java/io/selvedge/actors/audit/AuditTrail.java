@@ -91,9 +91,6 @@ public interface AuditTrail {
             }
         }
 
-        public static Query of(@Nullable EntityKind kind, String name) {
-            return new Query(kind, name, null, null, 0, MAX_LIMIT, true);
-        }
     }
 
     /**

@@ -151,16 +151,12 @@ public final class JdbcAuditTrail implements AuditTrail {
                 "SELECT kind, entity, begins, fact, ends FROM audit_fact WHERE kind = 'NODE'"
                         + " AND part = ? AND fact IS NOT NULL ORDER BY begins";
         var names = new LinkedHashMap<String, String>();
-        try (var connection = database.getConnection()) {
-            var part = NodeEventMapper.DECLARATION_PART;
-            for (var dated : Sql.query(connection, sql, JdbcAuditTrail::datedFact, part)) {
-                if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
+        var part = NodeEventMapper.DECLARATION_PART;
+for (var dated : query(sql, JdbcAuditTrail::datedFact, part)) {
+if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
                     names.putLast(dated.entity().id(), node.name());
                 }
-            }
-        } catch (SQLException failed) {
-            throw new AuditUnavailableException(failed);
-        }
+}
         return names;
     }
 
@@ -169,23 +165,13 @@ public final class JdbcAuditTrail implements AuditTrail {
         var sql =
                 "SELECT SUM(begins) FROM audit_fact WHERE tree_node = %d AND part LIKE '%s%%'"
                         .formatted(RelationalIntervalTree.OPEN, AuditFactChange.HEALTH_PART);
-        try (var connection = database.getConnection()) {
-            return Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
-        } catch (SQLException failed) {
-            throw new AuditUnavailableException(failed);
-        }
+        return query(sql, row -> row.getLong(1)).getFirst();
     }
 
     @Override
     public @Nullable Instant firstEventTime() {
-        try (var connection = database.getConnection();
-                var query = connection.prepareStatement("SELECT MIN(happened) FROM history");
-                var rows = query.executeQuery()) {
-            long millis = rows.next() ? rows.getLong(1) : 0;
-            return millis == 0 ? null : Instant.ofEpochMilli(millis);
-        } catch (SQLException failed) {
-            throw new AuditUnavailableException(failed);
-        }
+        long millis = query("SELECT MIN(happened) FROM history", row -> row.getLong(1)).getFirst();
+return millis == 0 ? null : Instant.ofEpochMilli(millis);
     }
 
     /**
@@ -337,19 +323,14 @@ public final class JdbcAuditTrail implements AuditTrail {
                                 " OR POSITION(? IN entity) > 0".repeat(connectors.size()));
         var builder = new FabricStatusBuilder();
         var recorded = new HashMap<String, Map<String, Instant>>();
-        try (var connection = database.getConnection()) {
-            for (var dated :
-                    Sql.query(connection, sql, JdbcAuditTrail::datedFact, connectors.toArray())) {
-                if (dated.fact() instanceof AuditFact.Offline(var node)) {
+        for (var dated : query(sql, JdbcAuditTrail::datedFact, connectors.toArray())) {
+if (dated.fact() instanceof AuditFact.Offline(var node)) {
                     recorded.computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
                             .put(node, dated.since());
                 } else {
                     builder.add(dated);
                 }
-            }
-        } catch (SQLException failed) {
-            throw new AuditUnavailableException(failed);
-        }
+}
         return new SiteOutages(builder.at(now, Map::of), recorded);
     }
 
@@ -404,5 +385,13 @@ public final class JdbcAuditTrail implements AuditTrail {
     private static @Nullable ReportCause cause(ResultSet row) throws SQLException {
         var json = row.getString("cause");
         return json == null ? null : AuditJson.cause(json);
+    }
+
+    private <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) {
+        try (var connection = database.getConnection()) {
+            return Sql.query(connection, sql, mapper, parameters);
+        } catch (SQLException failed) {
+            throw new AuditUnavailableException(failed);
+        }
     }
 }

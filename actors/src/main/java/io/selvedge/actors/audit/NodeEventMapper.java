@@ -3,8 +3,8 @@
 package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
-import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditEventMapper.ReporterAndTimestamps;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
@@ -44,7 +44,7 @@ final class NodeEventMapper {
                                     new AuditFactChange(ALLOCATION_PART, null),
                                     new AuditFactChange(PROBLEM_PART, null));
             case NodeEvent.Granted(_, var allocation) -> {
-                var pods = texts(allocation.podCidrs());
+                var pods = Texts.of(allocation.podCidrs());
                 yield summarize(
                                 "allocated fabric address %s and pod CIDRs %s"
                                         .formatted(allocation.fabricAddress(), pods))
@@ -159,7 +159,7 @@ final class NodeEventMapper {
     }
 
     private static String rolesAndSite(NodeSpec spec) {
-        var roles = String.join(" and ", texts(spec.node().roles()));
+        var roles = Texts.join(" and ", spec.node().roles());
         return spec.node().site().isEmpty()
                 ? "as " + roles
                 : "as %s at site %s".formatted(roles, spec.node().site());
@@ -179,11 +179,11 @@ final class NodeEventMapper {
         var node = spec.node();
         return new AuditFact.DeclaredNodeAttributes(
                 node.name(),
-                texts(node.roles()),
+                Texts.of(node.roles()),
                 node.site(),
                 node.zone(),
                 node.region(),
-                texts(spec.communities()),
-                texts(spec.backbone()));
+                Texts.of(spec.communities()),
+                Texts.of(spec.backbone()));
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
-import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
+import io.selvedge.model.Texts;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -26,7 +26,7 @@ final class ResourceEventMapper {
     static AuditEventMapper read(EntityId entity, ResourceEvent event) {
         return switch (event) {
             case ResourceEvent.Declared(var version, Community community) -> {
-                var members = texts(community.members());
+                var members = Texts.of(community.members());
                 var mapped =
                         declared(
                                 version,
@@ -168,7 +168,7 @@ final class ResourceEventMapper {
 
     private static AuditFact.DeclaredService fact(ServiceSpec spec) {
         return new AuditFact.DeclaredService(
-                texts(spec.clusterIps()),
+                Texts.of(spec.clusterIps()),
                 spec.ports().stream().map(port -> port.protocol() + " " + port.port()).toList(),
                 spec.pods().size());
     }

@@ -90,23 +90,6 @@ public final class InMemoryAuthority {
                 .filter(read -> !read.intentVersion().equals(IntentVersion.NONE));
     }
 
-    /**
-     * Returns the mapping that determines which entity publishes each record, based on the Fabric
-     * entity's current state.
-     */
-    public RecordOwnerResolver slotOwners() {
-        return new RecordOwnerResolver(
-                cluster,
-                key ->
-                        Optional.ofNullable(
-                                        query(
-                                                        fabricEntityId(),
-                                                        new KeyOwnerIndex.OwnerQuery(
-                                                                new TreeSet<>(List.of(key))))
-                                                .uids()
-                                                .get(key))
-                                .map(uid -> new Subject(cluster, uid)));
-    }
 
     private EntityId fabricEntityId() {
         return new EntityId(EntityKind.FABRIC, cluster);
@@ -171,16 +154,7 @@ public final class InMemoryAuthority {
         return drained;
     }
 
-    /**
-     * Resets every entity to the given journals, as when a backup is restored. Undelivered messages
-     * are discarded.
-     */
-    public void restore(Map<EntityId, List<Object>> journals) {
-        var backup = new ArrayList<JournaledEvent>();
-        journals.forEach(
-                (id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
-        restore(backup);
-    }
+    
 
     /**
      * Resets every entity to the given event history, as when a backup is restored. Undelivered

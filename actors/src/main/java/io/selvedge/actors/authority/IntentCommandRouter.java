@@ -51,14 +51,6 @@ public final class IntentCommandRouter {
     private final int chunkSize;
     private final IntentCommandRouterCache cache;
 
-    /**
-     * Creates a router for a desired state (intent) in which no node's keys are revoked.
-     *
-     * @param keys the registered keys of each node, by node name
-     */
-    public IntentCommandRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
-        this(intent, keys, new TreeSet<>(), MessageChunks.MAX_BYTES);
-    }
 
     /**
      * Creates a router that reuses the digest and service specs that were computed for the previous
@@ -178,14 +170,6 @@ public final class IntentCommandRouter {
         return new RoutedCommands(outgoing, List.of());
     }
 
-    /**
-     * Returns the commands that apply the desired state (intent) to the node, Community and service
-     * entities. The result is empty unless the node directory shows that the Fabric entity has
-     * accepted this intent.
-     */
-    public RoutedCommands route(FabricInventorySnapshot directory) {
-        return route(directory, new AckedCommandCache());
-    }
 
     /**
      * Returns the commands for the node, Community and service entities, except for commands that

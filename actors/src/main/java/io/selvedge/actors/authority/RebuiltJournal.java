@@ -68,7 +68,7 @@ public record RebuiltJournal(
                         cluster, new FailingSigner(authority), new SplittableRandom(0));
         var own =
                 newest.stream()
-                        .filter(record -> record.header().writer().equals(authority))
+                        .filter(record -> record.writer().equals(authority))
                         .toList();
         IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own)
                 .forEach(host::send);

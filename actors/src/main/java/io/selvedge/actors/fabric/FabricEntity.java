@@ -176,7 +176,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : command.records()) {
             record.decode()
-                    .filter(_ -> record.header().writer().equals(signer.key()))
+                    .filter(_ -> record.writer().equals(signer.key()))
                     .ifPresent(decoded -> recover(builder, record, decoded));
         }
         if (builder.state() instanceof Initialized initialized

@@ -122,22 +122,21 @@ public record PublishedRecordVersions(
      * only a roster that fits in a single record.
      */
     public boolean isLive(SignedRecord record) {
-        var roster = new Subject(record.header().subject().cluster(), RecordBatchBuilder.ROSTER);
+        var roster = new Subject(record.subject().cluster(), RecordBatchBuilder.ROSTER);
         return !(payload(RecordType.ROSTER, roster) instanceof Roster current)
                 || record.header().publication() > current.publication()
                 || current.live()
                         .contains(
                                 LiveRecordRosters.hash(
-                                        record.header().type(), record.header().subject()));
+                                        record.type(), record.subject()));
     }
 
     /** Returns whether this entity has published a revocation of the given key. */
     public boolean isRevoked(RecordPublicKey key) {
         return records.values().stream()
                 .anyMatch(record ->
-                        record.header().type().equals(RecordType.REVOCATION)
-                                && record.header()
-                                        .subject()
+                        record.type().equals(RecordType.REVOCATION)
+                                && record.subject()
                                         .uid()
                                         .equals(RecordBatchBuilder.KEY_PREFIX + key.hex()));
     }
@@ -166,7 +165,7 @@ public record PublishedRecordVersions(
     }
 
     public static String key(SignedRecord record) {
-        return key(record.header().type(), record.header().subject());
+        return key(record.type(), record.subject());
     }
 
     public static String key(RecordType type, Subject subject) {

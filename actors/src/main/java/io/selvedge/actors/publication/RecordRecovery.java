@@ -33,7 +33,7 @@ public final class RecordRecovery {
         var missing = new ArrayList<SignedRecord>();
         var known = published;
         for (var record : found) {
-            if (record.header().writer().equals(authority)
+            if (record.writer().equals(authority)
                     && !ProvisionalRevocation.matches(record.header())
                     && known.lacks(record)) {
                 missing.add(record);

@@ -49,7 +49,7 @@ class AuditHistorySorterProperties {
         Collections.shuffle(reports, random);
         trail.record(numbered(reports));
 
-        var found = (HistoryResult.Entries) trail.history(Query.of(null, "edge1|edge2"));
+        var found = (HistoryResult.Entries) trail.history(AuditQueries.all(null, "edge1|edge2"));
         var entries = found.entries();
         assertThat(entries).hasSameSizeAs(reports);
         for (int lifecycle = 0; lifecycle < LIFECYCLES; lifecycle++) {

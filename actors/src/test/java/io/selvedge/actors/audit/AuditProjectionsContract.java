@@ -170,7 +170,7 @@ abstract class AuditProjectionsContract {
     }
 
     private List<Long> sequenceNumbers(String name) {
-        var found = new JdbcAuditTrail(journal.reads()).history(Query.of(null, name));
+        var found = new JdbcAuditTrail(journal.reads()).history(AuditQueries.all(null, name));
         return found instanceof HistoryResult.Entries(var entries, _)
                 ? entries.stream().map(HistoryEntry::sequence).sorted().toList()
                 : new ArrayList<>();

@@ -37,7 +37,7 @@ abstract class AuditTrailContract {
     @Test
     void ordersHistoryByEventTime() throws Exception {
         record(factory.sampleHour());
-        var entries = entries(Query.of(null, "edge1|edge2"));
+        var entries = entries(AuditQueries.all(null, "edge1|edge2"));
         assertThat(entries)
                 .extracting(HistoryEntry::event)
                 .containsExactly(
@@ -86,7 +86,7 @@ abstract class AuditTrailContract {
         for (var name : List.of("edge1", "edge3", "edge2|edge1", "line")) {
             assertThat(events)
                     .extracting(AuditEvent::entry)
-                    .containsAll(entries(Query.of(null, name)));
+                    .containsAll(entries(AuditQueries.all(null, name)));
         }
     }
 
@@ -95,7 +95,7 @@ abstract class AuditTrailContract {
         record(List.of(factory.reported(1, 2, TunnelStage.LOST, 10)));
         record(List.of(factory.reported(2, 1, TunnelStage.RELAYED, 4)));
         record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
-        assertThat(entries(Query.of(EntityKind.TUNNEL, "edge1|edge2")))
+        assertThat(entries(AuditQueries.all(EntityKind.TUNNEL, "edge1|edge2")))
                 .extracting(HistoryEntry::event)
                 .containsExactly("relayed", "lost");
         assertThat(trail().statusAt(minute(5)).tunnels())
@@ -134,7 +134,7 @@ abstract class AuditTrailContract {
     void pagesHistoryBySequenceNumber() throws Exception {
         record(factory.sampleHour());
         var name = "edge1|edge2";
-        long last = entries(Query.of(null, name)).getLast().sequence();
+        long last = entries(AuditQueries.all(null, name)).getLast().sequence();
         assertThat(entries(new Query(null, name, null, null, last, 10, true))).isEmpty();
         record(
                 List.of(
@@ -193,7 +193,7 @@ abstract class AuditTrailContract {
         assertThat(trail().statusAt(minute(25)).tunnels().getFirst().since()).isEqualTo(minute(5));
         record(List.of(factory.foundAtStartup(1, 2, TunnelStage.RELAYED, 30)));
         assertThat(trail().statusAt(minute(35)).tunnels().getFirst().since()).isEqualTo(minute(30));
-        assertThat(entries(Query.of(null, "edge1|edge2")))
+        assertThat(entries(AuditQueries.all(null, "edge1|edge2")))
                 .as("the history contains every report")
                 .hasSize(3);
     }
@@ -216,17 +216,17 @@ abstract class AuditTrailContract {
     @Test
     void suggestsSimilarNamesForUnknownName() throws Exception {
         record(factory.sampleHour());
-        assertThat(trail().history(Query.of(null, "egde1")))
+        assertThat(trail().history(AuditQueries.all(null, "egde1")))
                 .isEqualTo(new HistoryResult.EntityNotFound("egde1", List.of("edge1")));
-        assertThat(trail().history(Query.of(null, "edge1|egde2")))
+        assertThat(trail().history(AuditQueries.all(null, "edge1|egde2")))
                 .as("the error names the unknown end of the tunnel")
                 .isEqualTo(new HistoryResult.EntityNotFound("egde2", List.of("edge2")));
-        assertThat(trail().history(Query.of(null, "edge1|edge3")))
+        assertThat(trail().history(AuditQueries.all(null, "edge1|edge3")))
                 .as("two nodes that never had a tunnel")
                 .isEqualTo(new HistoryResult.EntityNotFound("edge1|edge3", List.of()));
-        assertThat(trail().history(Query.of(EntityKind.SERVICE, "line")))
+        assertThat(trail().history(AuditQueries.all(EntityKind.SERVICE, "line")))
                 .isInstanceOf(HistoryResult.EntityNotFound.class);
-        assertThat(trail().history(Query.of(null, "something else")))
+        assertThat(trail().history(AuditQueries.all(null, "something else")))
                 .isEqualTo(new HistoryResult.EntityNotFound("something else", List.of()));
     }
 
@@ -234,20 +234,20 @@ abstract class AuditTrailContract {
     void reportsAmbiguityWhenSeveralKindsShareName() throws Exception {
         record(factory.sampleHour());
         record(List.of(factory.community("edge1", 3)));
-        assertThat(trail().history(Query.of(null, "edge1")))
+        assertThat(trail().history(AuditQueries.all(null, "edge1")))
                 .isEqualTo(
                         new HistoryResult.AmbiguousEntityName(
                                 "edge1", List.of(EntityKind.NODE, EntityKind.COMMUNITY)));
-        assertThat(entries(Query.of(EntityKind.NODE, "edge1"))).hasSize(1);
+        assertThat(entries(AuditQueries.all(EntityKind.NODE, "edge1"))).hasSize(1);
     }
 
     @Test
     void resolvesReusedNameToLatestNode() throws Exception {
         record(List.of(factory.declared(1, "edge1", "old", 0), factory.removed(1, 1)));
         record(List.of(factory.declared(4, "edge1", "new", 2)));
-        assertThat(entries(Query.of(null, "edge1")).getFirst().entity())
+        assertThat(entries(AuditQueries.all(null, "edge1")).getFirst().entity())
                 .isEqualTo(AuditEventFactory.id(4));
-        assertThat(entries(Query.of(null, "beijing/uid-1"))).hasSize(2);
+        assertThat(entries(AuditQueries.all(null, "beijing/uid-1"))).hasSize(2);
     }
 
     @Test
@@ -281,7 +281,7 @@ abstract class AuditTrailContract {
                 .isEqualTo(
                         new FabricStatus.NodeHealthPeriod(
                                 "down", "FORWARD \uFFFD[2J\uFFFD", minute(11), null));
-        assertThat(entries(Query.of(null, "cloud1|edge2")))
+        assertThat(entries(AuditQueries.all(null, "cloud1|edge2")))
                 .extracting(HistoryEntry::event)
                 .endsWith("down", "down", "established", "healthy", "healthy");
     }
@@ -343,13 +343,13 @@ abstract class AuditTrailContract {
                 .containsExactly("edge1", "edge2");
         assertThat(history.withNames("peer uid-2, beijing/uid-4@1.2 (uid uid-2)"))
                 .isEqualTo("peer edge2, edge2@1.2 (uid uid-2)");
-        var node = history.query(Query.of(null, "edge2"));
+        var node = history.query(AuditQueries.all(null, "edge2"));
         assertThat(node.entity()).isEqualTo("beijing/uid-4");
         assertThat(((HistoryResult.Entries) node.result()).entries())
                 .extracting(HistoryEntry::event)
                 .containsExactly("declared", "removed", "declared");
-        assertThat(history.query(Query.of(null, "edge1|edge2")).result())
-                .isEqualTo(trail().history(Query.of(null, "edge1|beijing/uid-2")))
+        assertThat(history.query(AuditQueries.all(null, "edge1|edge2")).result())
+                .isEqualTo(trail().history(AuditQueries.all(null, "edge1|beijing/uid-2")))
                 .isInstanceOf(HistoryResult.Entries.class);
     }
 
@@ -371,7 +371,7 @@ abstract class AuditTrailContract {
         var events = factory.sampleHour();
         record(events.subList(0, 8));
         record(events);
-        assertThat(entries(Query.of(null, "edge1|edge2"))).hasSize(8);
+        assertThat(entries(AuditQueries.all(null, "edge1|edge2"))).hasSize(8);
         assertThat(trail().statusAt(minute(25)).tunnels()).hasSize(1);
     }
 

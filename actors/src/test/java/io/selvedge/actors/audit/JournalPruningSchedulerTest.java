@@ -63,7 +63,7 @@ class JournalPruningSchedulerTest {
 
     @Test
     void neverRunsIfAllEventsAreRetained() {
-        start(AuditRetention.UNLIMITED);
+        start(new AuditRetention(Duration.ZERO));
         ManualTime.get(kit.system()).timePasses(Duration.ofDays(2));
         assertThat(passes).hasValue(0);
     }

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
+import io.selvedge.model.Subject;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
@@ -77,8 +80,9 @@ final class AuthorityHarness {
      * replay.
      */
     void restore(Map<EntityId, List<Object>> journals) {
-        authority.restore(journals);
-        sent.clear();
+        var backup = new ArrayList<JournaledEvent>();
+journals.forEach((id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
+restore(backup);
     }
 
     /**
@@ -132,7 +136,7 @@ final class AuthorityHarness {
         authority.settle();
         authority
                 .directory()
-                .map(router::route)
+                .map(directory -> router.route(directory, new AckedCommandCache()))
                 .ifPresent(routes -> routes.outgoing().forEach(this::send));
         authority.settle();
     }
@@ -178,5 +182,14 @@ final class AuthorityHarness {
             case ResourceEvent.Published(var record) -> Optional.of(record);
             default -> Optional.empty();
         };
+    }
+
+    /** Returns which entity publishes each record, according to the Fabric entity's state. */
+    RecordOwnerResolver slotOwners() {
+        var fabric = new EntityId(EntityKind.FABRIC, "beijing");
+        return new RecordOwnerResolver("beijing", key -> {
+            var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
+            return Optional.ofNullable(authority.query(fabric, query).uids().get(key)).map(uid -> new Subject("beijing", uid));
+        });
     }
 }

@@ -220,7 +220,7 @@ class BackupProperties {
             int before;
             do {
                 before = harness.events();
-                harness.recoverRecords(harness.authority.slotOwners(), newest(published), faults);
+                harness.recoverRecords(harness.slotOwners(), newest(published), faults);
             } while (harness.events() > before);
         }
 

@@ -62,7 +62,7 @@ class EntitiesProperties {
             harness.reconcile(FabricFixture.generate(random).desiredState(), faults(random));
         }
         var journals = harness.authority.journals();
-        var owners = harness.authority.slotOwners();
+        var owners = harness.slotOwners();
         var last = new TreeMap<RecordSlot, RecordVersion>();
         AuthorityHarness.published(journals)
                 .forEach((entity, records) -> {
@@ -127,7 +127,7 @@ class EntitiesProperties {
         var stored = AuthorityHarness.records(harness.authority.journals());
 
         harness.restore(backup);
-        harness.recoverRecords(harness.authority.slotOwners(), newest(stored), faults(random));
+        harness.recoverRecords(harness.slotOwners(), newest(stored), faults(random));
         harness.reconcile(desired, faults(random));
 
         var all = new ArrayList<>(stored);

@@ -46,7 +46,7 @@ public final class RestoreScenario {
         long before = epoch();
         harness.restore(restored);
         harness.recoverRecords(
-                harness.authority.slotOwners(), RecordAssertions.newest(published), Faults.NONE);
+                harness.slotOwners(), RecordAssertions.newest(published), Faults.NONE);
         harness.reconcile(last, Faults.NONE);
         assertThat(epoch()).isGreaterThan(before);
         var after = harness.authority.history();

@@ -4,6 +4,8 @@ package io.selvedge.actors.behavior;
 
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.actors.authority.AckedCommandCache;
+import io.selvedge.actors.authority.IntentCommandRouterCache;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.EntityFactory;
@@ -169,7 +171,7 @@ class RecoveryScaleTest {
         for (int node = 0; node < NODES; node++) {
             keys.put("n" + node, keys(node));
         }
-        var router = new IntentCommandRouter(intent(), keys);
+        var router = new IntentCommandRouter(intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
         int before;
         do {
             before = authority.eventCount();
@@ -183,7 +185,7 @@ class RecoveryScaleTest {
             authority
                     .directory()
                     .ifPresent(directory ->
-                            router.route(directory).outgoing().forEach(authority::send));
+                            router.route(directory, new AckedCommandCache()).outgoing().forEach(authority::send));
             authority.settle();
         } while (authority.eventCount() > before);
 

@@ -39,12 +39,12 @@ public final class GatewaySubstitutionFinder {
 
     /** Returns the substitutions of the node whose plan is given. */
     public GatewayAddressSubstitutions find(View view, Plan plan, TrustedServices now) {
-        var settings = view.settings();
-        var own = view.grant(plan.self());
+        var settings = view.fabricSettings();
+        var own = view.nodeGrant(plan.self());
         if (settings == null || own == null) {
             return GatewayAddressSubstitutions.NONE;
         }
-        updateEndpoints(settings.payload(), now);
+        updateEndpoints(settings, now);
         var hosts = new TreeMap<IpAddress, Set<IpAddress>>();
         plan.cloud()
                 .hosts()
@@ -64,10 +64,10 @@ public final class GatewaySubstitutionFinder {
                     }
                 });
 
-        boolean isEdge = own.payload().isEdge();
-        var connectors = settings.payload().connectors().keySet();
+        boolean isEdge = own.isEdge();
+        var connectors = settings.connectors().keySet();
         var relays = new ArrayList<RelayedPort>();
-        var apiServers = settings.payload().cloud().apiServers();
+        var apiServers = settings.cloud().apiServers();
         for (boolean v6 : List.of(false, true)) {
             var servers = new TreeMap<>(apiServers);
             servers.keySet().removeIf(server -> server.isV6() != v6);

@@ -36,14 +36,14 @@ record ApiServerEndpoints(
     /** Returns the listed endpoints unchanged, except for the API server's Service on an edge. */
     static ApiServerEndpoints of(
             ServiceSpec spec, List<EndpointCandidate> listed, EndpointReachabilityView locality) {
-        var settings = locality.view().settings();
+        var settings = locality.view().fabricSettings();
         if (settings == null
                 || !locality.own().isEdge()
                 || spec.ports().size() != 1
                 || !spec.id().equals(ServiceSpec.API_SERVER)) {
             return new ApiServerEndpoints(listed, null, null);
         }
-        var relayed = settings.payload().cloud().apiServers().keySet();
+        var relayed = settings.cloud().apiServers().keySet();
         var all = new ArrayList<EndpointCandidate>();
         for (var address : spec.clusterIps()) {
             if (relayed.stream().anyMatch(address::hasFamilyOf)) {

@@ -68,7 +68,7 @@ public record DnsFallbackPlan(
 
     /** Computes the plan of a node whose pods reach its DNS server on the given path. */
     public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsAddresses path) {
-        var own = grant(facts, facts.plan().self());
+        var own = facts.view().nodeGrant(facts.plan().self());
         if (own == null || mode == Mode.OFF) {
             return NONE;
         }
@@ -108,7 +108,7 @@ public record DnsFallbackPlan(
                 .filter(node ->
                         facts.links().getOrDefault(node, DampedPeerState.STABLE).state()
                                 != DampedPeerState.State.DOWN)
-                .flatMap(node -> Stream.ofNullable(grant(facts, node)))
+                .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
                 .flatMap(grant -> gateways(facts, grant).stream())
                 .toList();
     }
@@ -118,7 +118,7 @@ public record DnsFallbackPlan(
      * that node may not use this node as its fallback server.
      */
     public static @Nullable IpAddress clientNode(ServiceDnsSnapshot facts, IpAddress source) {
-        var own = grant(facts, facts.plan().self());
+        var own = facts.view().nodeGrant(facts.plan().self());
         var owner = facts.view().podCidrOwner(source.asCidr());
         var peer = owner == null ? null : podPeer(facts, owner);
         return own != null && peer != null && (own.isConnector() || isSitePeer(facts, own, peer))
@@ -133,7 +133,7 @@ public record DnsFallbackPlan(
     }
 
     private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
-        var other = grant(facts, peer.peer());
+        var other = facts.view().nodeGrant(peer.peer());
         return peer.kind() == PeerPlan.PeeringReason.COMMUNITY
                 && other != null
                 && other.isEdge()
@@ -145,11 +145,11 @@ public record DnsFallbackPlan(
      * single address belongs to the host. A pod may have any other, and must not receive queries.
      */
     public static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
-        var settings = facts.view().settings();
+        var settings = facts.view().fabricSettings();
         boolean calico =
                 !node.isEdge()
                         && settings != null
-                        && settings.payload().cloud().cni() == CloudNetwork.Cni.CALICO;
+                        && settings.cloud().cni() == CloudNetwork.Cni.CALICO;
         var cidrs =
                 node.podCidrs().stream()
                         .filter(cidr -> !calico || cidr.length() == cidr.base().bits())
@@ -161,8 +161,4 @@ public record DnsFallbackPlan(
                 .toList();
     }
 
-    private static @Nullable NodeGrant grant(ServiceDnsSnapshot facts, Subject node) {
-        var grant = facts.view().grant(node);
-        return grant == null ? null : grant.payload();
-    }
 }

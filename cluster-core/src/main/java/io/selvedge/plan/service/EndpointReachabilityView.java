@@ -96,7 +96,7 @@ public final class EndpointReachabilityView {
             Plan plan,
             Map<Subject, DampedPeerState> links,
             @Nullable EndpointReachabilityView previous) {
-        var grant = view.grant(plan.self());
+        var grant = view.nodeGrant(plan.self());
         var baseConfig =
                 previous != null && previous.plan == plan
                         ? previous.baseConfig
@@ -107,7 +107,7 @@ public final class EndpointReachabilityView {
         return new EndpointReachabilityView(
                 view,
                 plan,
-                grant.payload(),
+                grant,
                 baseConfig,
                 links,
                 reachablePrefixes(plan, baseConfig, previous),
@@ -140,13 +140,13 @@ public final class EndpointReachabilityView {
             Plan plan,
             Map<Subject, DampedPeerState> links,
             @Nullable EndpointReachabilityView previous) {
-        var grant = view.grant(plan.self());
+        var grant = view.nodeGrant(plan.self());
         return grant == null || !plan.cni().isEmpty()
                 ? of(view, plan, links, previous)
                 : new EndpointReachabilityView(
                         view,
                         plan,
-                        grant.payload(),
+                        grant,
                         ServiceRulesNodeConfig.OTHER_CNI,
                         links,
                         PersistentSortedSet.empty(),
@@ -204,8 +204,7 @@ public final class EndpointReachabilityView {
     }
 
     @Nullable NodeGrant grant(@Nullable Subject node) {
-        var grant = node == null ? null : view.grant(node);
-        return grant == null ? null : grant.payload();
+        return view.nodeGrant(node);
     }
 
     boolean isOwnPod(IpAddress address) {
@@ -296,15 +295,15 @@ public final class EndpointReachabilityView {
     public @Nullable IpAddress addressForOtherClusters(EndpointCandidate endpoint) {
         var address = endpoint.address();
         var grant = grant(endpoint.pod().node());
-        var settings = view.settings();
-        if (settings == null || anyContains(settings.payload().clusterCidrs(), address)) {
+        var settings = view.fabricSettings();
+        if (settings == null || anyContains(settings.clusterCidrs(), address)) {
             return address;
         }
         return grant == null
                         || endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE)
                         || isOverlayAddress(address)
                         || !address.isRoutable()
-                        || settings.payload().cloud().usesForeignCni(grant)
+                        || settings.cloud().usesForeignCni(grant)
                 ? null
                 : Cidr.gatewayFor(address, grant.podCidrs()).orElse(null);
     }
@@ -315,11 +314,11 @@ public final class EndpointReachabilityView {
      */
     private @Nullable IpAddress gateway(@Nullable Subject node, IpAddress host) {
         var grant = grant(node);
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         var gateway =
                 grant == null
                                 || settings == null
-                                || settings.payload().cloud().usesForeignCni(grant)
+                                || settings.cloud().usesForeignCni(grant)
                         ? plan.cloud().hosts().remoteGateways().get(host)
                         : Cidr.gatewayFor(host, grant.podCidrs()).orElse(null);
         return gateway != null && isReachable(gateway) ? gateway : null;
@@ -338,12 +337,12 @@ public final class EndpointReachabilityView {
      * Selvedge's control ports.
      */
     private boolean isOverlayAddress(IpAddress address) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         return settings != null
-                && (anyContains(settings.payload().clusterCidrs(), address)
+                && (anyContains(settings.clusterCidrs(), address)
                         || anyContains(baseConfig.ranges(), address)
                         || anyContains(view.clusterSet().remoteCidrs(), address)
-                        || settings.payload().fabricCidr().contains(address));
+                        || settings.fabricCidr().contains(address));
     }
 
     /**

@@ -52,14 +52,14 @@ public record PodDnsAddresses(
      * @param servers the addresses on which the server listens for pods
      */
     public static PodDnsAddresses of(ServiceDnsSnapshot facts, List<IpAddress> servers) {
-        var grant = facts.view().grant(facts.plan().self());
-        var settings = facts.view().settings();
+        var grant = facts.view().nodeGrant(facts.plan().self());
+        var settings = facts.view().fabricSettings();
         if (grant == null || settings == null || servers.isEmpty()) {
             return NONE;
         }
-        var pods = List.copyOf(grant.payload().podCidrs());
+        var pods = List.copyOf(grant.podCidrs());
         var conventional =
-                settings.payload().serviceCidrs().stream()
+                settings.serviceCidrs().stream()
                         .map(PodDnsAddresses::conventionalAddress)
                         .filter(Objects::nonNull)
                         .toList();
@@ -72,7 +72,7 @@ public record PodDnsAddresses(
                         : service.clusterIps().stream();
         boolean redirected =
                 !facts.fabricDns().kubeDnsNotRedirected()
-                        && (grant.payload().isEdge()
+                        && (grant.isEdge()
                                 || service == null
                                 || service.pods().isEmpty());
         return new PodDnsAddresses(

@@ -28,8 +28,8 @@ public record ServiceDnsSnapshot(
 
     /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
     public FabricDns fabricDns() {
-        var settings = view.settings();
-        return settings == null ? FabricDns.DEFAULT : settings.payload().dns();
+        var settings = view.fabricSettings();
+        return settings == null ? FabricDns.DEFAULT : settings.dns();
     }
 
     /**

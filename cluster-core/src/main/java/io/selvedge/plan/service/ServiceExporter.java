@@ -85,11 +85,11 @@ public final class ServiceExporter {
             Map<Subject, PeerHealthFlapDamper.ProbeResult> probes,
             long now) {
         var own = inputs.view().clusterSet().own();
-        var grant = inputs.view().grant(inputs.plan().self());
+        var grant = inputs.view().nodeGrant(inputs.plan().self());
         if (own == null
                 || own.profile() == null
                 || grant == null
-                || !grant.payload().isConnector()) {
+                || !grant.isConnector()) {
             return stop();
         }
         var waiting = unconfirmedPeers(inputs.plan(), probes, now);
@@ -120,7 +120,7 @@ public final class ServiceExporter {
         }
         cluster = own;
         unconfirmed = waiting;
-        var previous = inputs.exports().of(own.name(), grant.payload().name());
+        var previous = inputs.exports().of(own.name(), grant.name());
         var change = parts.toBuilder();
         for (var id : touched) {
             exported.getOrDefault(id, Set.of()).forEach(part -> change.put(part, null));

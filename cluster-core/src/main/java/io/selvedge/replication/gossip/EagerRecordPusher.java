@@ -56,7 +56,7 @@ final class EagerRecordPusher {
      */
     void forward(SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
         var index = records.index(record.scope());
-        boolean urgent = record.header().type().equals(RecordType.REVOCATION);
+        boolean urgent = record.type().equals(RecordType.REVOCATION);
         if (index == null
                 || (from != null
                         && !urgent
@@ -122,6 +122,6 @@ final class EagerRecordPusher {
                 || !from.info().isConnectorOrAuthority()) {
             return false;
         }
-        return !(record.header().type().isPolicy() ? policies : services).tryTake(1, effects.now);
+        return !(record.type().isPolicy() ? policies : services).tryTake(1, effects.now);
     }
 }

@@ -386,7 +386,7 @@ public final class Gossip {
             Bytes bytes, Subject from, @Nullable GossipNeighbour neighbour, GossipEffects effects) {
         try {
             var record = reader.read(bytes);
-            if (!replicated.covers(record.scope()) && !own.containsKey(record.header().writer())) {
+            if (!replicated.covers(record.scope()) && !own.containsKey(record.writer())) {
                 effects.reject(from, RejectionReason.NOT_SUBSCRIBED, record.toString());
                 return;
             }
@@ -428,7 +428,7 @@ public final class Gossip {
             Subject from,
             @Nullable GossipNeighbour neighbour,
             GossipEffects effects) {
-        boolean isOwn = own.containsKey(record.header().writer());
+        boolean isOwn = own.containsKey(record.writer());
         var reason = admission.check(record, isOwn, neighbour, isGarbage, effects.now);
         if (reason != null) {
             effects.reject(from, reason, record.toString());
@@ -437,11 +437,11 @@ public final class Gossip {
             }
             return;
         }
-        var highest = own.get(record.header().writer());
+        var highest = own.get(record.writer());
         var merged = store(record, neighbour, effects);
         boolean conflict = merged == IndexedRecordSet.MergeResult.EQUIVOCATION;
         if (highest != null && (conflict || record.version().compareTo(highest) > 0)) {
-            effects.others.add(new OwnVersionConflict(record.header().writer(), record.version()));
+            effects.others.add(new OwnVersionConflict(record.writer(), record.version()));
         }
     }
 
@@ -460,7 +460,7 @@ public final class Gossip {
     }
 
     private void trackOwnVersion(SignedRecord record) {
-        var writer = record.header().writer();
+        var writer = record.writer();
         var highest = own.get(writer);
         if (highest != null) {
             replicated.addWritten(record.scope());

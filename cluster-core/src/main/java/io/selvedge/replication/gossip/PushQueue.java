@@ -88,7 +88,7 @@ final class PushQueue {
                 exports.remove(record.scope());
             }
         }
-        var queue = waiting.get(urgency(record.scope(), record.header().type()));
+        var queue = waiting.get(urgency(record.scope(), record.type()));
         if (queue != null && queue.remove(record.slotHash()) != null) {
             size--;
         }

@@ -47,7 +47,7 @@ final class RecordAdmissionCheck {
             Instant now) {
         var stored = records.entry(record.scope(), record.slotHash());
         if (stored == null
-                && !quotas.isAuthority(record.header().writer())
+                && !quotas.isAuthority(record.writer())
                 && records.bytes() + record.size() > maxStoredBytes) {
             return RejectionReason.FULL;
         }

@@ -61,7 +61,7 @@ final class WriterQuotas {
     }
 
     private @Nullable RecordQuota assigned(SignedRecord record) {
-        var writer = record.header().writer();
+        var writer = record.writer();
         if (!usesClusterSetQuota(record)) {
             return quotaOf.apply(writer);
         }
@@ -69,7 +69,7 @@ final class WriterQuotas {
     }
 
     private boolean usesClusterSetQuota(SignedRecord record) {
-        return record.scope().spansClusters() && !isAuthority(record.header().writer());
+        return record.scope().spansClusters() && !isAuthority(record.writer());
     }
 
     /**
@@ -78,7 +78,7 @@ final class WriterQuotas {
      */
     @Nullable RejectionReason check(
             SignedRecord record, @Nullable RecordSlotEntries stored, Instant now) {
-        var writer = record.header().writer();
+        var writer = record.writer();
         var assigned = assigned(record);
         if (assigned == null && record.scope().spansClusters()) {
             return RejectionReason.DELETED;
@@ -122,7 +122,7 @@ final class WriterQuotas {
             return scopeRates.computeIfAbsent(
                     record.scope(), _ -> new TokenBucket(assigned.rate(), now));
         }
-        var writer = record.header().writer();
+        var writer = record.writer();
         return assigned == null
                 ? unknownRate
                 : rates.computeIfAbsent(

@@ -51,9 +51,4 @@ final class CorruptRecords {
         versions.keySet().removeIf(scopes);
     }
 
-    CorruptRecords copy() {
-        var copy = new CorruptRecords();
-        versions.forEach((scope, lost) -> copy.versions.put(scope, new TreeMap<>(lost)));
-        return copy;
-    }
 }

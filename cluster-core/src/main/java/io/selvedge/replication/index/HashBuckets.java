@@ -28,10 +28,6 @@ public final class HashBuckets {
     public record Range(@Nullable Long after, @Nullable Long upTo) {
         public static final Range ALL = new Range(null, null);
 
-        public boolean contains(long hash) {
-            return (after == null || Long.compareUnsigned(hash, after) > 0)
-                    && (upTo == null || Long.compareUnsigned(hash, upTo) <= 0);
-        }
 
         /**
          * Returns the exclusive lower bound, extended to the 16 bytes of a record identifier (slot

@@ -46,16 +46,16 @@ public final class IndexedRecordSet {
 
     /** Orders the records of one scope by type, subject, writer and hash. */
     private static final Comparator<SignedRecord> BY_SLOT =
-            Comparator.comparing((SignedRecord record) -> record.header().type())
-                    .thenComparing(record -> record.header().subject())
-                    .thenComparing(record -> record.header().writer())
+            Comparator.comparing(SignedRecord::type)
+                    .thenComparing(SignedRecord::subject)
+                    .thenComparing(SignedRecord::writer)
                     .thenComparing(SignedRecord::hash);
 
     private final @Nullable RecordBodyReader bodies;
-    private final ScopeIndexes indexes;
-    private final WriterStorageUsage writers;
+    private final ScopeIndexes indexes = new ScopeIndexes();
+    private final WriterStorageUsage writers = new WriterStorageUsage();
     private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
-    private final CorruptRecords losses;
+    private final CorruptRecords losses = new CorruptRecords();
     private final Map<Bytes, Scope> unreadable = new HashMap<>();
 
     /** The last result of {@link #digests}; null until that method is first called. */
@@ -86,24 +86,14 @@ public final class IndexedRecordSet {
 
     /** Creates an empty set that stores all record bodies on the heap. */
     public IndexedRecordSet() {
-        this(null, new ScopeIndexes(), new WriterStorageUsage(), new CorruptRecords());
+        this.bodies = null;
     }
 
     /** Creates an empty set that reads evicted record bodies from the given storage. */
     public IndexedRecordSet(RecordBodyReader bodies) {
-        this(bodies, new ScopeIndexes(), new WriterStorageUsage(), new CorruptRecords());
+        this.bodies = bodies;
     }
 
-    private IndexedRecordSet(
-            @Nullable RecordBodyReader bodies,
-            ScopeIndexes indexes,
-            WriterStorageUsage writers,
-            CorruptRecords losses) {
-        this.bodies = bodies;
-        this.indexes = indexes;
-        this.writers = writers;
-        this.losses = losses;
-    }
 
     /** Creates an in-memory set that contains the given records. */
     public IndexedRecordSet(Collection<SignedRecord> records) {
@@ -111,13 +101,7 @@ public final class IndexedRecordSet {
         records.forEach(this::merge);
     }
 
-    private IndexedRecordSet(IndexedRecordSet other) {
-        this(other.bodies, other.indexes.copy(), other.writers.copy(), other.losses.copy());
-        unreadable.putAll(other.unreadable);
-        bodiesOnHeap.putAll(other.bodiesOnHeap);
-        size = other.size;
-        bytes = other.bytes;
-    }
+    
 
     /** Returns the result that {@link #merge} would have, without modifying the set. */
     public MergeResult previewMerge(SignedRecord record) {
@@ -169,9 +153,6 @@ public final class IndexedRecordSet {
         return record == null && bodies != null ? bodies.read(hash) : record;
     }
 
-    public IndexedRecordSet copy() {
-        return new IndexedRecordSet(this);
-    }
 
     /**
      * Returns all records, sorted by scope, type, subject and writer. If a writer signed

@@ -27,14 +27,11 @@ public final class ScopeIndex {
     private @Nullable Bytes digest;
 
     ScopeIndex(Scope scope) {
-        this(scope, ScopeHashes.hash(scope), new IndexEntry[1]);
+        this.scope = scope;
+this.hash = ScopeHashes.hash(scope);
+this.indexEntries = new IndexEntry[1];
     }
 
-    private ScopeIndex(Scope scope, long hash, IndexEntry[] indexEntries) {
-        this.scope = scope;
-        this.hash = hash;
-        this.indexEntries = indexEntries;
-    }
 
     public Scope scope() {
         return scope;
@@ -138,12 +135,6 @@ public final class ScopeIndex {
                 entry -> entry.digestInput());
     }
 
-    ScopeIndex copy() {
-        var copy = new ScopeIndex(scope, hash, Arrays.copyOf(indexEntries, Math.max(1, size)));
-        copy.size = size;
-        copy.digest = digest;
-        return copy;
-    }
 
     @Override
     public boolean equals(Object other) {

@@ -76,11 +76,6 @@ final class ScopeIndexes {
         byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
     }
 
-    ScopeIndexes copy() {
-        var copy = new ScopeIndexes();
-        byHash.forEach(index -> copy.add(index.copy()));
-        return copy;
-    }
 
     @Override
     public boolean equals(Object other) {

@@ -57,9 +57,4 @@ public final class WriterStorageUsage {
         }
     }
 
-    WriterStorageUsage copy() {
-        var copy = new WriterStorageUsage();
-        copy.usages.putAll(usages);
-        return copy;
-    }
 }

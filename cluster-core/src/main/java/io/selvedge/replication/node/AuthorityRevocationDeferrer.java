@@ -47,8 +47,8 @@ final class AuthorityRevocationDeferrer {
      */
     boolean shouldDefer(SignedRecord record, View view, Collection<Subject> reachable) {
         if (ticksLeft == 0
-                || !record.header().type().equals(RecordType.REVOCATION)
-                || !record.header().writer().equals(root)) {
+                || !record.type().equals(RecordType.REVOCATION)
+                || !record.writer().equals(root)) {
             return false;
         }
         if (deferring && evaluated) {

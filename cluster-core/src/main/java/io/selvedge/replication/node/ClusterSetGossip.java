@@ -314,7 +314,7 @@ final class ClusterSetGossip {
                 continue;
             }
             if (clusterSet.isHost()
-                    || record.header().subject().cluster().equals(clusterSet.self())) {
+                    || record.subject().cluster().equals(clusterSet.self())) {
                 pushed.add(record);
             } else {
                 gossip.records().merge(record);

@@ -101,7 +101,7 @@ final class ClusterSetLimitEnforcer {
      * of the store, and other remote records only in the first three quarters.
      */
     private boolean hasRoomFor(SignedRecord record, View view) {
-        if (record.header().subject().cluster().equals(view.clusterSet().self())) {
+        if (record.subject().cluster().equals(view.clusterSet().self())) {
             return true;
         }
         var entry = records.entry(record.scope(), record.slotHash());
@@ -174,7 +174,7 @@ final class ClusterSetLimitEnforcer {
 
     /** Notes a stored or deleted record. A new roster may delete exports. */
     void markChanged(SignedRecord record) {
-        if (record.header().type().equals(RecordType.ROSTER)) {
+        if (record.type().equals(RecordType.ROSTER)) {
             unswept.add(record.scope());
         }
     }
@@ -239,7 +239,7 @@ final class ClusterSetLimitEnforcer {
     private static LiveRecordRosters rostersAmong(List<SignedRecord> stored) {
         return LiveRecordRosters.of(
                 stored.stream()
-                        .filter(record -> record.header().type().equals(RecordType.ROSTER))
+                        .filter(record -> record.type().equals(RecordType.ROSTER))
                         .flatMap(record -> record.decode().stream())
                         .toList());
     }

@@ -320,12 +320,12 @@ final class ClusterSetReplicator {
     }
 
     private static boolean isEdge(SignedRecord record) {
-        return record.header().type().equals(RecordType.EXPORTED_EDGE);
+        return record.type().equals(RecordType.EXPORTED_EDGE);
     }
 
     private boolean isOwnExport(SignedRecord record) {
         return record.scope() instanceof Scope.OfExports
-                && record.header().writer().equals(self.signer().key());
+                && record.writer().equals(self.signer().key());
     }
 
     /** Connects gossip between clusters to the replica's store and effects. */
@@ -339,7 +339,7 @@ final class ClusterSetReplicator {
         public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
             replica.gossip(new Gossip.RecordsPublished(records), now, random);
             for (var record : records) {
-                if (record.header().writer().equals(self.signer().key())) {
+                if (record.writer().equals(self.signer().key())) {
                     own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk
                     ownExports.invalidate();
                     ownEdges.invalidate();

@@ -76,7 +76,7 @@ final class DatagramAuthenticator {
 
     Result admit(View view, IpAddress address, Bytes bytes, Instant now) {
         var from = view.nodeAt(address);
-        var grant = from == null ? null : view.grant(from);
+        var grant = view.nodeGrant(from);
         if (from == null || grant == null) {
             return new Rejected(
                     RejectionReason.NOT_A_NODE,
@@ -84,14 +84,14 @@ final class DatagramAuthenticator {
         }
         try {
             var datagram = SignedDatagram.parse(bytes);
-            if (!grant.payload().recordKey().equals(datagram.sender())) {
+            if (!grant.recordKey().equals(datagram.sender())) {
                 return new Rejected(
                         RejectionReason.WRONG_KEY,
                         "the signing key does not match the sender's grant");
             }
             boolean rateLimited =
                     isConnectorOrAuthority(view, self)
-                            && GossipRateLimitTier.of(grant.payload()).isRateLimited();
+                            && GossipRateLimitTier.of(grant).isRateLimited();
             if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
                     || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
                 return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
@@ -171,7 +171,7 @@ final class DatagramAuthenticator {
     }
 
     private static @Nullable Subject writer(View view, SignedRecord record) {
-        return view.writerOf(record.header().writer());
+        return view.writerOf(record.writer());
     }
 
     private static boolean matches(Bytes record, Predicate<SignedRecord> predicate) {
@@ -183,7 +183,7 @@ final class DatagramAuthenticator {
     }
 
     private static boolean isConnectorOrAuthority(View view, Subject node) {
-        var grant = view.grant(node);
-        return grant != null && grant.payload().isConnectorOrAuthority();
+        var grant = view.nodeGrant(node);
+        return grant != null && grant.isConnectorOrAuthority();
     }
 }

@@ -72,8 +72,8 @@ final class ExportPublisher {
 
     /** Notes a deleted record, so that an export that is still desired is published again. */
     void onDeleted(SignedRecord record) {
-        var part = ExportedService.partOf(record.header().subject());
-        if (record.header().writer().equals(key)
+        var part = ExportedService.partOf(record.subject());
+        if (record.writer().equals(key)
                 && published != null
                 && (part == null || published.part(part) != null)) {
             invalidate();
@@ -121,9 +121,9 @@ final class ExportPublisher {
     private TrustedServices read(IndexedRecordSet stored, Scope scope) {
         var parts = TrustedServices.NONE.toBuilder();
         for (var record : stored.decoded(scope)) {
-            var part = ExportedService.partOf(record.header().subject());
+            var part = ExportedService.partOf(record.subject());
             if (part != null
-                    && record.header().writer().equals(key)
+                    && record.writer().equals(key)
                     && record.payload() instanceof ExportedService(var spec)) {
                 parts.put(part, spec);
             }

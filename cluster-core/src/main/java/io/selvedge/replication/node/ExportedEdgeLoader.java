@@ -73,8 +73,8 @@ final class ExportedEdgeLoader {
     /** Returns the view with the current records, or the same view if they have not changed. */
     @SuppressWarnings("ReferenceEquality") // a cluster set is replaced whenever it changes
     View update(View view, IndexedRecordSet stored, Instant now) {
-        var grant = view.grant(self);
-        var name = grant != null && grant.payload().isEdge() ? grant.payload().name() : null;
+        var grant = view.nodeGrant(self);
+        var name = grant != null && grant.isEdge() ? grant.name() : null;
         if (view.clusterSet() != clusterSet || !Objects.equals(name, edge)) {
             clusterSet = view.clusterSet();
             edge = name;

@@ -122,8 +122,8 @@ final class ExportedEdgePublisher {
     private Map<Subject, ExportedEdge> read(IndexedRecordSet stored, Scope scope) {
         var edges = new HashMap<Subject, ExportedEdge>();
         for (var record : stored.matching(scope, entry -> entry.writer().equals(key))) {
-            var subject = record.header().subject();
-            if (record.header().type().equals(RecordType.EXPORTED_EDGE)
+            var subject = record.subject();
+            if (record.type().equals(RecordType.EXPORTED_EDGE)
                     && record.decodePayload()
                             instanceof ExportedEdge edge) {
                 edges.put(subject, edge);

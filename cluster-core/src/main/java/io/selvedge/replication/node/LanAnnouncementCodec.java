@@ -45,20 +45,20 @@ final class LanAnnouncementCodec {
         boolean granted = false;
         boolean complete = false;
         for (var record : ownScope) {
-            var subject = record.header().subject();
+            var subject = record.subject();
             switch (record.decodePayload()) {
                 case NodeGrant payload -> {
-                    var trusted = view.grant(subject);
-                    if (!granted && trusted != null && trusted.payload().equals(payload)) {
+                    var trusted = view.nodeGrant(subject);
+                    if (!granted && trusted != null && trusted.equals(payload)) {
                         encoded.add(record.bytes());
                         granted = true;
                     }
                 }
                 case Endpoint _ -> {
-                    var grant = view.grant(subject);
+                    var grant = view.nodeGrant(subject);
                     if (grant != null
-                            && grant.payload().isEdge()
-                            && grant.payload().recordKey().equals(record.header().writer())) {
+                            && grant.isEdge()
+                            && grant.recordKey().equals(record.writer())) {
                         encoded.add(record.bytes());
                         complete = true;
                     }
@@ -82,7 +82,7 @@ final class LanAnnouncementCodec {
             for (var bytes : encoded) {
                 records.add(SignedRecord.parse(bytes));
             }
-            var node = records.getFirst().header().subject();
+            var node = records.getFirst().subject();
             for (var record : records) {
                 var header = record.header();
                 if (!header.subject().equals(node)

@@ -22,11 +22,10 @@ public final class LanAnnouncementRecipients {
      */
     public static SortedSet<IkeKey> of(Subject node, View view) {
         var keys = new TreeSet<IkeKey>();
-        var grant = view.grant(node);
-        if (grant == null || !grant.payload().isEdge()) {
+        var own = view.nodeGrant(node);
+        if (own == null || !own.isEdge()) {
             return keys;
         }
-        var own = grant.payload();
         view.grants()
                 .forEach((other, granted) -> {
                     var peerGrant = granted.payload();

@@ -44,11 +44,11 @@ final class LocalRecordProducer {
      */
     List<SignedRecord> endpoint(
             View view, IndexedRecordSet stored, Collection<IpAddress> underlay) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null) {
             return List.of();
         }
-        var overlay = overlay(settings.payload());
+        var overlay = overlay(settings);
         var addresses =
                 underlay.stream()
                         .filter(IpAddress::isRoutable)

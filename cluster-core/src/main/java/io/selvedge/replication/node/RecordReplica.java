@@ -468,11 +468,11 @@ public final class RecordReplica {
     }
 
     private Gossip.NeighbourInfo neighbourInfo(Subject node) {
-        var grant = view.grant(node);
+        var grant = view.nodeGrant(node);
         return grant == null
                 ? new Gossip.NeighbourInfo("", GossipRateLimitTier.EDGE)
                 : new Gossip.NeighbourInfo(
-                        grant.payload().site(), GossipRateLimitTier.of(grant.payload()));
+                        grant.site(), GossipRateLimitTier.of(grant));
     }
 
     /** Publishes the node's own records if they may have changed. */
@@ -535,9 +535,9 @@ public final class RecordReplica {
     }
 
     private void markChanged(SignedRecord record) {
-        if (record.header().type().isPolicy() && !record.scope().spansClusters()) {
+        if (record.type().isPolicy() && !record.scope().spansClusters()) {
             policies.markChanged(record);
-            if (record.header().writer().equals(self.signer().key())) {
+            if (record.writer().equals(self.signer().key())) {
                 podAddresses.invalidate(); // it may be a record from before the disk was lost
             }
         } else if (record.scope().isServiceShard()) {
@@ -550,10 +550,10 @@ public final class RecordReplica {
     }
 
     private void send(Subject to, GossipMessage message) {
-        var grant = view.grant(to);
+        var grant = view.nodeGrant(to);
         if (grant != null) {
             var datagram = effects.sign(message);
-            effects.add(new ReplicaEffect.Send(grant.payload().fabricAddress(), datagram));
+            effects.add(new ReplicaEffect.Send(grant.fabricAddress(), datagram));
         }
     }
 
@@ -627,12 +627,12 @@ public final class RecordReplica {
             return RecordQuota.AUTHORITY;
         }
         var node = view.writerOf(writer);
-        var grant = node == null ? null : view.grant(node);
+        var grant = view.nodeGrant(node);
         if (grant == null) {
             return null;
         }
         int nodes = view.grants().size();
-        return switch (GossipRateLimitTier.of(grant.payload())) {
+        return switch (GossipRateLimitTier.of(grant)) {
             case EDGE, AGENT -> RecordQuota.NODE;
             case CONNECTOR ->
                     neighbourInfo(self.subject()).isConnectorOrAuthority()

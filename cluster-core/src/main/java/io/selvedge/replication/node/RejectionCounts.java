@@ -19,6 +19,6 @@ final class RejectionCounts {
 
     /** Returns a copy of the counts. Reasons that never occurred are omitted. */
     SortedMap<RejectionReason, Long> all() {
-        return Immutable.sortedMap(counts);
+        return Collections.unmodifiableSortedMap(new TreeMap<>(counts));
     }
 }

@@ -68,7 +68,7 @@ final class PolicySnapshotReader {
 
     private record Index(SignedRecord record, PolicySnapshotIndex payload) {
         RecordPublicKey writer() {
-            return record.header().writer();
+            return record.writer();
         }
     }
 
@@ -105,7 +105,7 @@ final class PolicySnapshotReader {
     /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
     void restore(List<SignedRecord> saved, View view) {
         var records = new IndexedRecordSet(saved);
-        var writers = saved.stream().map(each -> each.header().writer()).distinct();
+        var writers = saved.stream().map(each -> each.writer()).distinct();
         adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
         saved.forEach(each -> removed.add(each.hash()));
         added.forEach(each -> removed.remove(each.hash()));

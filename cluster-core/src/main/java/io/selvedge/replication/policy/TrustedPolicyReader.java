@@ -63,8 +63,8 @@ public final class TrustedPolicyReader {
 
     /** Marks a record as changed after it was stored or removed. */
     public void markChanged(SignedRecord record) {
-        var type = record.header().type();
-        boolean byAuthority = authorities.contains(record.header().writer());
+        var type = record.type();
+        boolean byAuthority = authorities.contains(record.writer());
         if (record.scope() instanceof Scope.OfNode(var node)) {
             if (type.equals(RecordType.POD_ADDRESSES)) {
                 changedAddresses.add(node);
@@ -189,7 +189,7 @@ public final class TrustedPolicyReader {
             if (slot != null
                     && !slot.isEquivocation()
                     && payload(List.of(record)) instanceof PodAddresses part
-                    && record.header().subject().equals(NodePods.subject(node, part.part()))) {
+                    && record.subject().equals(NodePods.subject(node, part.part()))) {
                 parts.put(part.part(), part);
             }
         }

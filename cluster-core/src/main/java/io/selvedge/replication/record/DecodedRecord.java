@@ -2,8 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
+import io.selvedge.model.Subject;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 
 /** The header and decoded payload of a verified record. */
-public record DecodedRecord(RecordHeader header, Payload payload) {}
+public record DecodedRecord(RecordHeader header, Payload payload) {
+    public Subject subject() {
+        return header.subject();
+    }
+
+    public RecordPublicKey writer() {
+        return header.writer();
+    }
+}

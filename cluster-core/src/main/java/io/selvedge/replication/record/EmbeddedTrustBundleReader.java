@@ -25,7 +25,7 @@ public final class EmbeddedTrustBundleReader {
 
     /** Returns false if the record is a profile with an invalid embedded record. */
     static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
-        if (!record.header().type().equals(RecordType.CLUSTER_PROFILE)
+        if (!record.type().equals(RecordType.CLUSTER_PROFILE)
                 || !(record.decodePayload()
                         instanceof MemberClusterProfile profile)) {
             return true;
@@ -38,7 +38,7 @@ public final class EmbeddedTrustBundleReader {
     private static @Nullable SignedRecord parse(Bytes bytes) {
         try {
             var record = SignedRecord.parse(bytes);
-            var type = record.header().type();
+            var type = record.type();
             return type.equals(RecordType.TRUST_BUNDLE) || type.equals(RecordType.REVOCATION)
                     ? record
                     : null;

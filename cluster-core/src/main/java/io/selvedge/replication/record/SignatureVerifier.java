@@ -18,7 +18,7 @@ public interface SignatureVerifier {
      * whether the writer is authorized.
      */
     default boolean verify(SignedRecord record) {
-        return verify(record.header().writer(), record.body(), record.signature())
+        return verify(record.writer(), record.body(), record.signature())
                 && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
     }
 }

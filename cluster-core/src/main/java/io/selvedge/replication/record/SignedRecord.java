@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Subject;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Payload;
 import org.jspecify.annotations.Nullable;
 import io.selvedge.model.Bytes;
@@ -53,6 +56,18 @@ public final class SignedRecord {
 
     public RecordVersion version() {
         return header.version();
+    }
+
+    public RecordType type() {
+        return header.type();
+    }
+
+    public Subject subject() {
+        return header.subject();
+    }
+
+    public RecordPublicKey writer() {
+        return header.writer();
     }
 
     /** Returns the signed bytes exactly as they were received. */

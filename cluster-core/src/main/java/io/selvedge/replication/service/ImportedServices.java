@@ -94,8 +94,8 @@ public final class ImportedServices {
     }
 
     private static List<Subject> connectorsOf(View view) {
-        var settings = view.settings();
-        return settings == null ? List.of() : List.copyOf(settings.payload().connectors().keySet());
+        var settings = view.fabricSettings();
+        return settings == null ? List.of() : List.copyOf(settings.connectors().keySet());
     }
 
     /** Returns the {@code namespace/name} of every Service that a partner exports. */

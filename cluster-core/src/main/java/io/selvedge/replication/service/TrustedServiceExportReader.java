@@ -67,7 +67,7 @@ public final class TrustedServiceExportReader {
     public void markChanged(SignedRecord record) {
         if (record.scope() instanceof Scope.OfExports(var cluster)
                 && limits.containsKey(cluster)
-                && record.header().type().equals(RecordType.EXPORTED_SERVICE)) {
+                && record.type().equals(RecordType.EXPORTED_SERVICE)) {
             changed.add(record.slot());
         }
     }

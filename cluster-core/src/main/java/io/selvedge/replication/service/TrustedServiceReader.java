@@ -36,7 +36,7 @@ public final class TrustedServiceReader {
     /** Marks a service record as changed after it was stored or removed. */
     public void markChanged(SignedRecord record) {
         if (writers != null) {
-            changed.add(record.header().subject());
+            changed.add(record.subject());
         }
     }
 
@@ -92,11 +92,11 @@ public final class TrustedServiceReader {
         for (var writer : authorities.reversed()) {
             var bySlot =
                     records.stream()
-                            .filter(record -> record.header().writer().equals(writer))
+                            .filter(record -> record.writer().equals(writer))
                             .collect(Collectors.groupingBy(SignedRecord::slotHash));
             for (var slot : bySlot.values()) {
                 var record = slot.getFirst();
-                var part = ServiceRecordSplitter.of(record.header().subject());
+                var part = ServiceRecordSplitter.of(record.subject());
                 if (slot.size() == 1
                         && part != null
                         && record.scope().equals(Scope.OfService.of(part))

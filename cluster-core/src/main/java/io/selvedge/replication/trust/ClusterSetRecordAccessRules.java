@@ -243,7 +243,7 @@ public final class ClusterSetRecordAccessRules {
      */
     private boolean provesItself(
             DecodedRecord record, MemberClusterProfile profile, List<DecodedRecord> stored) {
-        var known = authorities.get(record.header().subject().cluster());
+        var known = authorities.get(record.subject().cluster());
         if (known == null) {
             return false;
         }
@@ -251,7 +251,7 @@ public final class ClusterSetRecordAccessRules {
         profiles.removeIf(each -> each.header().slot().equals(record.header().slot()));
         profiles.add(record);
         var trust = ClusterSetReader.trustOf(profiles, known.root());
-        return trust.isActiveAuthority(record.header().writer())
+        return trust.isActiveAuthority(record.writer())
                 && EmbeddedTrustBundleReader.of(profile).stream()
                         .flatMap(each -> RevokedKeyExtractor.decode(each).stream())
                         .allMatch(each ->

@@ -38,7 +38,7 @@ public final class LiveRecordRosters {
         var slices = new HashMap<RecordPublicKey, List<Roster>>();
         for (var record : scope) {
             if (record.payload() instanceof Roster roster) {
-                var writer = record.header().writer();
+                var writer = record.writer();
                 slices.computeIfAbsent(writer, _ -> new ArrayList<>()).add(roster);
             }
         }

@@ -141,8 +141,8 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
      * grants.
      */
     private static @Nullable Subject author(DecodedRecord record, Subject node, GrantIndex grants) {
-        return record.header().subject().equals(node) && grants.trusted(node) != null
-                ? grants.writerOf(record.header().writer())
+        return record.subject().equals(node) && grants.trusted(node) != null
+                ? grants.writerOf(record.writer())
                 : null;
     }
 }

@@ -21,11 +21,10 @@ public record ReadableScopes(boolean all, Predicate<Scope> scopes) {
     private static final ReadableScopes NONE = new ReadableScopes(false, _ -> false);
 
     static ReadableScopes of(Subject node, View view) {
-        var grant = view.grant(node);
-        if (grant == null) {
+        var own = view.nodeGrant(node);
+        if (own == null) {
             return NONE;
         }
-        var own = grant.payload();
         return own.isEdge()
                 ? new ReadableScopes(false, scope -> mayRead(node, own, scope, view))
                 : ALL;
@@ -58,11 +57,11 @@ public record ReadableScopes(boolean all, Predicate<Scope> scopes) {
      * Communities of its peers.
      */
     private static boolean sharesSiteOrCommunity(NodeGrant own, Subject other, View view) {
-        var grant = view.grant(other);
+        var grant = view.nodeGrant(other);
         return (grant != null
-                        && (grant.payload().site().equals(own.site())
+                        && (grant.site().equals(own.site())
                                 || !Collections.disjoint(
-                                        grant.payload().communities(), own.communities())))
+                                        grant.communities(), own.communities())))
                 || own.communities().stream().anyMatch(name -> lists(name, other, view));
     }
 
@@ -77,20 +76,20 @@ public record ReadableScopes(boolean all, Predicate<Scope> scopes) {
      * when they enroll.
      */
     static boolean isSeparateAuthority(Subject node, View view) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         return settings != null
                 && hasAuthority(node, view)
-                && settings.payload().connectors().keySet().stream()
+                && settings.connectors().keySet().stream()
                         .noneMatch(connector -> hasAuthority(connector, view));
     }
 
     private static boolean hasAuthority(Subject node, View view) {
-        var grant = view.grant(node);
-        return grant != null && grant.payload().hasAuthority();
+        var grant = view.nodeGrant(node);
+        return grant != null && grant.hasAuthority();
     }
 
     private static boolean isConnector(Subject node, View view) {
-        var settings = view.settings();
-        return settings != null && settings.payload().connectors().containsKey(node);
+        var settings = view.fabricSettings();
+        return settings != null && settings.connectors().containsKey(node);
     }
 }

@@ -45,8 +45,8 @@ public final class RecordGcRules {
     private static boolean isLiveGrant(
             DecodedRecord record, LiveRecordRosters rosters, TrustedAuthorities trust) {
         return record.payload() instanceof NodeGrant
-                && record.header().scope().equals(new Scope.OfNode(record.header().subject()))
-                && trust.isActiveAuthority(record.header().writer())
+                && record.header().scope().equals(new Scope.OfNode(record.subject()))
+                && trust.isActiveAuthority(record.writer())
                 && !rosters.isDeleted(record.header());
     }
 

@@ -28,10 +28,10 @@ public final class RevokedKeyExtractor {
      */
     public static Optional<DecodedRecord> decode(SignedRecord record) {
         var decoded = record.decode();
-        if (decoded.isPresent() || !record.header().type().equals(RecordType.REVOCATION)) {
+        if (decoded.isPresent() || !record.type().equals(RecordType.REVOCATION)) {
             return decoded;
         }
-        return keyInSubject(record.header().subject())
+        return keyInSubject(record.subject())
                 .map(key -> new DecodedRecord(record.header(), new Revocation(key, "unreadable")));
     }
 
@@ -39,7 +39,7 @@ public final class RevokedKeyExtractor {
     static SortedSet<RecordPublicKey> keys(DecodedRecord record, Revocation revocation) {
         var keys = new TreeSet<RecordPublicKey>();
         keys.add(revocation.revoked());
-        keyInSubject(record.header().subject()).ifPresent(keys::add);
+        keyInSubject(record.subject()).ifPresent(keys::add);
         return keys;
     }
 

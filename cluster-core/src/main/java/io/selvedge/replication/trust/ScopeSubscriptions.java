@@ -30,17 +30,16 @@ public record ScopeSubscriptions(boolean all, SortedSet<Scope> scopes) {
 
     /** Returns the scopes that {@code self} must replicate according to the view. */
     static ScopeSubscriptions of(Subject self, View view) {
-        var grant = view.grant(self);
+        var own = view.nodeGrant(self);
         var scopes = new TreeSet<Scope>();
         scopes.add(new Scope.Fabric());
         var nodes = new TreeSet<Subject>();
         nodes.add(self);
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings != null) {
-            nodes.addAll(settings.payload().connectors().keySet());
+            nodes.addAll(settings.connectors().keySet());
         }
-        if (grant != null) {
-            var own = grant.payload();
+        if (own != null) {
             if (!own.isEdge()) {
                 return ALL;
             }

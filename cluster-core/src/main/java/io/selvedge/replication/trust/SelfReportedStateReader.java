@@ -20,14 +20,14 @@ final class SelfReportedStateReader {
     private SelfReportedStateReader() {}
 
     static LocalServicePods pods(View view, Subject node) {
-        var grant = view.grant(node);
+        var grant = view.nodeGrant(node);
         var reported = reported(view, node, LocalServicePods.class);
         if (grant == null || reported == null) {
             return LocalServicePods.NONE;
         }
         var entries = new TreeSet<>(reported.entries());
         return entries.removeIf(entry ->
-                !entry.address().isWithin(grant.payload().podCidrs()))
+                !entry.address().isWithin(grant.podCidrs()))
                 ? new LocalServicePods(entries, reported.disconnected())
                 : reported;
     }
@@ -40,8 +40,8 @@ final class SelfReportedStateReader {
     static <P extends Payload> @Nullable P reported(View view, Subject node, Class<P> kind) {
         for (var record : view.stored(new Scope.OfNode(node))) {
             if (kind.isInstance(record.payload())
-                    && record.header().subject().equals(node)
-                    && node.equals(view.writerOf(record.header().writer()))) {
+                    && record.subject().equals(node)
+                    && node.equals(view.writerOf(record.writer()))) {
                 return kind.cast(record.payload());
             }
         }

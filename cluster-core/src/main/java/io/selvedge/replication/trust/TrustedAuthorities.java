@@ -38,7 +38,7 @@ public final class TrustedAuthorities {
     private static final Comparator<DecodedRecord> NEWEST_FIRST =
             Comparator.<DecodedRecord, RecordVersion>comparing(record -> record.header().version())
                     .reversed()
-                    .thenComparing(record -> record.header().subject());
+                    .thenComparing(record -> record.subject());
 
     private final RecordPublicKey root;
     private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
@@ -54,7 +54,7 @@ public final class TrustedAuthorities {
         var fabric = stored.getOrDefault(FABRIC, List.of());
         fabric.stream()
                 .filter(record -> record.payload() instanceof TrustBundle)
-                .filter(record -> record.header().writer().equals(root))
+                .filter(record -> record.writer().equals(root))
                 .min(NEWEST_FIRST)
                 .ifPresent(trust::applyBundle);
         fabric.forEach(trust::applyRevocation);
@@ -63,7 +63,7 @@ public final class TrustedAuthorities {
 
     /** Returns the priority of a record, or null if its writer is not authorized to publish it. */
     @Nullable AuthorityPriority priority(DecodedRecord record) {
-        var writer = record.header().writer();
+        var writer = record.writer();
         return isActiveAuthority(writer)
                 ? new AuthorityPriority(writer.equals(root), writer)
                 : null;
@@ -76,7 +76,7 @@ public final class TrustedAuthorities {
      */
     boolean isValidClaim(DecodedRecord record) {
         var scope = record.header().scope();
-        var subject = record.header().subject();
+        var subject = record.subject();
         return switch (record.payload()) {
             case FabricSettings _ -> scope.equals(FABRIC);
             case ClusterSetMembership _ -> scope.equals(FABRIC);
@@ -152,7 +152,7 @@ public final class TrustedAuthorities {
 
     private void applyRevocation(DecodedRecord record) {
         if (record.payload() instanceof Revocation payload
-                && isAuthority(record.header().writer())) {
+                && isAuthority(record.writer())) {
             revoked.addAll(RevokedKeyExtractor.keys(record, payload));
             revoked.remove(root);
             if (payload.holder() != null) {

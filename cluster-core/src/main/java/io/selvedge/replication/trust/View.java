@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
+import java.util.stream.Stream;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -276,7 +278,7 @@ public final class View {
 
     /** Returns whether a record should be deleted, based on the stored records of its scope. */
     public boolean isGarbage(SignedRecord record) {
-        return !RecordGcRules.isPermanent(record.header().type())
+        return !RecordGcRules.isPermanent(record.type())
                 && gcRules(record.scope()).isGarbage(record);
     }
 
@@ -300,6 +302,16 @@ public final class View {
         return settings;
     }
 
+    /** Returns the content of the {@link #settings}, or null if there are none. */
+    public @Nullable FabricSettings fabricSettings() {
+        return settings == null ? null : settings.payload();
+    }
+
+    /** Returns the cloud network of the settings, or {@link CloudNetwork#NONE} without them. */
+    public CloudNetwork cloud() {
+        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+    }
+
     public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants() {
         return grants.trusted();
     }
@@ -311,6 +323,17 @@ public final class View {
 
     public @Nullable TrustedPayload<NodeGrant> grant(Subject node) {
         return grants.trusted(node);
+    }
+
+    /** Returns the content of a node's grant, or null if the node is null or has no grant. */
+    public @Nullable NodeGrant nodeGrant(@Nullable Subject node) {
+        var grant = node == null ? null : grant(node);
+        return grant == null ? null : grant.payload();
+    }
+
+    /** Returns the content of all grants. */
+    public Stream<NodeGrant> nodeGrants() {
+        return grants().values().stream().map(TrustedPayload::payload);
     }
 
     public @Nullable TrustedPayload<Endpoint> endpoint(Subject node) {

@@ -84,7 +84,7 @@ class RecordIndexTest {
 
         assertThat(set.records()).isEmpty();
         assertThat(set.size()).isEqualTo(1);
-        assertThat(set.copy()).isEqualTo(set);
+        
     }
 
     @Test

@@ -56,7 +56,7 @@ class IndexedRecordSetProperties {
     @Property(tries = 300)
     void mergeIsIdempotent(@ForAll("records") List<SignedRecord> records) {
         var set = new IndexedRecordSet(records);
-        var before = set.copy();
+        var before = new IndexedRecordSet(set.records());
 
         for (var record : records) {
             assertThat(set.merge(record)).isIn(MergeResult.ALREADY_KNOWN, MergeResult.SUPERSEDED);

@@ -67,7 +67,7 @@ class ScopeHashesProperties {
                 HashBuckets.differing(bits, digests(bits, a), 0, Bytes.ofLongs(digests(bits, b)));
 
         assertThat(different)
-                .allMatch(hash -> ranges.stream().anyMatch(range -> range.contains(hash)));
+                .allMatch(hash -> ranges.stream().anyMatch(range -> contains(range, hash)));
         assertThat(ranges.isEmpty()).isEqualTo(a.equals(b));
     }
 
@@ -96,5 +96,10 @@ class ScopeHashesProperties {
 
     private static @Nullable Long bound(@Nullable Bytes bound) {
         return bound == null ? null : bound.longAt(0);
+    }
+
+    private static boolean contains(HashBuckets.Range range, long hash) {
+        return (range.after() == null || Long.compareUnsigned(hash, range.after()) > 0)
+                && (range.upTo() == null || Long.compareUnsigned(hash, range.upTo()) <= 0);
     }
 }

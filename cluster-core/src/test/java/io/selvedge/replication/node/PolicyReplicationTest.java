@@ -161,7 +161,7 @@ class PolicyReplicationTest {
         var next = snapshot(FIRST, "db", "a", "b");
         store(next.subList(1, 3));
 
-        reboot(replica.records().copy());
+        reboot(new IndexedRecordSet(replica.records().records()));
         assertThat(known()).isEqualTo(before);
         assertThat(policies.updating()).isTrue();
         store(next);
@@ -185,7 +185,7 @@ class PolicyReplicationTest {
     @Test
     void olderSnapshotDoesNotReplaceSavedSnapshot() {
         store(snapshot(FIRST, "web"));
-        var enrollment = replica.records().copy();
+        var enrollment = new IndexedRecordSet(replica.records().records());
         store(snapshot(FIRST, "web", "a"));
 
         reboot(enrollment);
@@ -206,7 +206,7 @@ class PolicyReplicationTest {
 
         var next = snapshot(SECOND, "web", "a", "c");
         store(next.subList(1, 3));
-        reboot(replica.records().copy());
+        reboot(new IndexedRecordSet(replica.records().records()));
         assertThat(known()).containsOnlyKeys("shop/a", "shop/b");
         store(next);
         assertThat(known()).containsOnlyKeys("shop/a", "shop/c");
@@ -284,7 +284,7 @@ class PolicyReplicationTest {
         assertThat(written()).isGreaterThan(1);
         assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(250, 0).entries());
 
-        reboot(replica.records().copy());
+        reboot(new IndexedRecordSet(replica.records().records()));
         assertThat(ownAddresses()).hasSize(250);
         on(new ReplicaInput.LocalRecordChanged(addresses(250, 1)));
         assertThat(written()).isEqualTo(1);
@@ -295,7 +295,7 @@ class PolicyReplicationTest {
     @Test
     void signsNothingForUnchangedAddressesAfterReboot() {
         on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-        reboot(replica.records().copy());
+        reboot(new IndexedRecordSet(replica.records().records()));
         on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
 
         assertThat(written()).isZero();
@@ -307,7 +307,7 @@ class PolicyReplicationTest {
         on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
         assertThat(policies.podAddresses()).doesNotContainKey(SELF);
 
-        reboot(replica.records().copy());
+        reboot(new IndexedRecordSet(replica.records().records()));
         assertThat(policies.podAddresses()).doesNotContainKey(SELF);
         on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
         assertThat(ownAddresses()).isEmpty();

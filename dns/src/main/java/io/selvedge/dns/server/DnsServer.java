@@ -117,7 +117,7 @@ public final class DnsServer implements AutoCloseable {
         sockets.loop()
                 .execute(() -> {
                     responder.update(facts);
-                    var grant = facts.view().grant(facts.plan().self());
+                    var grant = facts.view().nodeGrant(facts.plan().self());
                     var host =
                             settings.resolve().zones().addresses().stream().map(IpAddress::asCidr);
                     admission.admit(
@@ -125,7 +125,7 @@ public final class DnsServer implements AutoCloseable {
                                             host,
                                             grant == null
                                                     ? Stream.of()
-                                                    : grant.payload().podCidrs().stream())
+                                                    : grant.podCidrs().stream())
                                     .toList());
                     if (!endpoints.equals(desired)) {
                         desired = Set.copyOf(endpoints);

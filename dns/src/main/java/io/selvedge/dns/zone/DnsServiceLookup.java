@@ -221,11 +221,11 @@ final class DnsServiceLookup {
      * Reverse lookups for such addresses are not forwarded, because no upstream server knows them.
      */
     boolean isClusterAddress(IpAddress address) {
-        var settings = facts.view().settings();
+        var settings = facts.view().fabricSettings();
         return settings != null
                 && Stream.of(
-                                settings.payload().clusterCidrs(),
-                                settings.payload().serviceCidrs(),
+                                settings.clusterCidrs(),
+                                settings.serviceCidrs(),
                                 facts.view().clusterSet().remoteCidrs())
                         .flatMap(Set::stream)
                         .anyMatch(range -> range.contains(address));

@@ -99,8 +99,7 @@ spec: { type: ClusterIP }
             try (var status =
                             KubeStatusWriter.start(
                                     access,
-                                    new KubeStatusWriter.NodeHealthSource(
-                                            _ -> ApiResponse.ok(offline), Map::of),
+                                    new KubeStatusWriter.NodeHealthSource(_ -> ApiResponse.ok(offline), Map::of, () -> 0),
                                     LoopClock.SYSTEM);
                     var source =
                             new KubernetesIntentSource(

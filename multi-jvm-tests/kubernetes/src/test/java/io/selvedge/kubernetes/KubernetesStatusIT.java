@@ -160,13 +160,12 @@ class KubernetesStatusIT {
         status =
                 KubeStatusWriter.start(
                         access,
-                        new KubeStatusWriter.NodeHealthSource(
-                                _ -> {
+                        new KubeStatusWriter.NodeHealthSource(_ -> {
                                     polls.incrementAndGet();
                                     return ApiResponse.ok(
                                             Json.read(POLL_REPLY, FabricHealth.class));
                                 },
-                                Map::of),
+                                Map::of, () -> 0),
                         clock);
         status.leader(true);
         var invited =

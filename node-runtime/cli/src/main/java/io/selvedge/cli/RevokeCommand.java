@@ -180,7 +180,7 @@ final class RevokeCommand extends CliCommand {
             var grant = grantIn(record);
             if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
                 return ProvisionalRevocation.sign(
-                        enrollment.authority().signer(), record.header().subject(), grant);
+                        enrollment.authority().signer(), record.subject(), grant);
             }
         }
         return null;
@@ -211,7 +211,7 @@ final class RevokeCommand extends CliCommand {
     }
 
     private static @Nullable NodeGrant grantIn(SignedRecord record) {
-        return record.header().type().equals(RecordType.NODE_GRANT)
+        return record.type().equals(RecordType.NODE_GRANT)
                         && record.decodePayload()
                                 instanceof NodeGrant grant
                 ? grant

@@ -17,8 +17,6 @@ import java.util.TreeSet;
  * input.
  */
 public final class ManifestInputReader {
-    static final DirectorySnapshot.Complete EMPTY =
-            new DirectorySnapshot.Complete(new TreeMap<>(), new TreeSet<>());
 
     private ManifestInputReader() {}
 
@@ -47,7 +45,7 @@ public final class ManifestInputReader {
 
     /** Reads the manifests as a standalone directory snapshot. */
     static DirectorySnapshot.Complete standalone(Path path) throws IOException {
-        return (DirectorySnapshot.Complete) of(path).preview(EMPTY);
+        return (DirectorySnapshot.Complete) of(path).preview(DirectorySnapshot.Complete.EMPTY);
     }
 
     static String name(Path path) {

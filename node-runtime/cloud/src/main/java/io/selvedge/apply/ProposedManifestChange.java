@@ -111,7 +111,7 @@ public record ProposedManifestChange(
         }
         return new ProposedManifestChange(
                 location,
-                ManifestInputReader.EMPTY,
+                DirectorySnapshot.Complete.EMPTY,
                 change,
                 effective.preview(name, before),
                 effective.preview(name, after));

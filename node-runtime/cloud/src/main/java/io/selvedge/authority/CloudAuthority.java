@@ -300,8 +300,7 @@ public final class CloudAuthority implements NodeAuthority {
     /** Returns the nodes that have a grant, without the health that only the audit log has. */
     private static List<FabricStatus.Node> grantedNodes(View view) {
         var now = Instant.now();
-        return view.grants().values().stream()
-                .map(each -> each.payload())
+        return view.nodeGrants()
                 .map(grant ->
                         new FabricStatus.Node(
                                 grant.name(),

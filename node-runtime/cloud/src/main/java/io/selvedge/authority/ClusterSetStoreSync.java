@@ -221,7 +221,7 @@ final class ClusterSetStoreSync {
                         var all =
                                 Stream.concat(joined.records().stream(), current.stream())
                                         .filter(record ->
-                                                needed.contains(record.header().subject()));
+                                                needed.contains(record.subject()));
                         return now.with(
                                 new JoinedHostCluster(
                                         joined.name(),
@@ -268,7 +268,7 @@ final class ClusterSetStoreSync {
         return record.decodePayload()
                         instanceof MemberClusterProfile profile
                 && !profile.left()
-                && cluster.authorities().contains(record.header().writer())
+                && cluster.authorities().contains(record.writer())
                 && profile.connectors().equals(cluster.connectors());
     }
 

@@ -76,7 +76,7 @@ final class JournalLossCheck {
 
     private void noteSettings(List<SignedRecord> records) {
         for (var record : records) {
-            if (record.slot().type().equals(RecordType.FABRIC_SETTINGS)
+            if (record.type().equals(RecordType.FABRIC_SETTINGS)
                     && record.decodePayload()
                             instanceof FabricSettings settings) {
                 fabricCidr = settings.fabricCidr();

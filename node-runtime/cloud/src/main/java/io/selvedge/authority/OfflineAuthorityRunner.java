@@ -175,7 +175,7 @@ public final class OfflineAuthorityRunner {
                                 .toList());
         boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
         policies.stream()
-                .filter(record -> fit || record.slot().type().equals(RecordType.POLICY_INDEX))
+                .filter(record -> fit || record.type().equals(RecordType.POLICY_INDEX))
                 .forEach(records::add);
         return List.copyOf(records);
     }
@@ -213,7 +213,7 @@ public final class OfflineAuthorityRunner {
     }
 
     private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {
-        var type = record.slot().type();
+        var type = record.type();
         return type.equals(RecordType.POLICY_INDEX)
                 || type.equals(RecordType.POLICY_BUCKET)
                 || (type.equals(RecordType.NODE_PODS) && ownScopes.contains(record.scope()));
@@ -226,7 +226,7 @@ public final class OfflineAuthorityRunner {
             case NodeGrant grant ->
                     grant.name().equals(node)
                             || grant.roles().contains(Role.CLOUD)
-                            || connectors.contains(record.header().subject());
+                            || connectors.contains(record.subject());
             case null, default -> false;
         };
     }

@@ -57,7 +57,7 @@ final class ServiceIntentEnricher {
             throws InterruptedException, ExecutionException, TimeoutException {
         if (!resumed) {
             for (var record : lossCheck.storedRecords()) {
-                if (record.slot().type().equals(RecordType.SERVICE_SPEC)
+                if (record.type().equals(RecordType.SERVICE_SPEC)
                         && record.decodePayload()
                                 instanceof ServiceSpec part) {
                     outages.resume(part);

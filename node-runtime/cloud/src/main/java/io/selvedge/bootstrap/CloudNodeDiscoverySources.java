@@ -32,10 +32,6 @@ public record CloudNodeDiscoverySources(
         configured = List.copyOf(configured);
     }
 
-    /** Returns a fixed list of peers, without discovery through records or Kubernetes. */
-    public static CloudNodeDiscoverySources of(List<IpAddress> configured) {
-        return new CloudNodeDiscoverySources(Map::of, configured, Path.of(""), "");
-    }
 
     SortedSet<IpAddress> all() {
         var all = new TreeSet<>(recorded.get().keySet());

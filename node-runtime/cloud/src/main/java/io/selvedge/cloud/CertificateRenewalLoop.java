@@ -45,11 +45,11 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Authorit
     private void round() {
         var now = Instant.now();
         var seen = host.lastSeen().get();
-        var settings = host.view().get().settings();
+        var settings = host.view().get().fabricSettings();
         boolean probesAll =
                 host.identity().grant().isConnector()
                         && settings != null
-                        && settings.payload().connectors().size() <= ConnectorRanker.PER_EDGE;
+                        && settings.connectors().size() <= ConnectorRanker.PER_EDGE;
         try {
             var rejections =
                     renewer.renewDue(
@@ -84,8 +84,7 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Authorit
     }
 
     private List<NodeGrant> grants() {
-        return host.view().get().grants().values().stream()
-                .map(View.TrustedPayload::payload)
+        return host.view().get().nodeGrants()
                 .toList();
     }
 }

@@ -47,8 +47,7 @@ record CloudNodeLookup(Supplier<View> currentView) {
     }
 
     private Stream<NodeGrant> all() {
-        return currentView.get().grants().values().stream()
-                .map(View.TrustedPayload::payload)
+        return currentView.get().nodeGrants()
                 .filter(grant -> grant.roles().contains(Role.CLOUD));
     }
 }

@@ -47,7 +47,7 @@ public record FabricSnapshot(
     boolean isInitialized() {
         return records.stream()
                 .filter(this::isOfAuthority)
-                .anyMatch(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
+                .anyMatch(record -> record.type().equals(RecordType.FABRIC_SETTINGS));
     }
 
     /**
@@ -89,6 +89,6 @@ public record FabricSnapshot(
     }
 
     private boolean isOfAuthority(SignedRecord record) {
-        return record.header().writer().equals(authority);
+        return record.writer().equals(authority);
     }
 }

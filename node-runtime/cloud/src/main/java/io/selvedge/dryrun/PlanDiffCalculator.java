@@ -84,7 +84,7 @@ final class PlanDiffCalculator {
     }
 
     private void compare(Subject node, NodeGrant grant) {
-        var change = GrantChangeDescriber.of(grant(before, node), grant(after, node));
+        var change = GrantChangeDescriber.of(before.nodeGrant(node), after.nodeGrant(node));
         if (change != null) {
             nodes.add(change);
         }
@@ -148,10 +148,6 @@ final class PlanDiffCalculator {
         return changedScopes;
     }
 
-    private static @Nullable NodeGrant grant(View view, Subject node) {
-        var trusted = view.grant(node);
-        return trusted == null ? null : trusted.payload();
-    }
 
     private <R extends HostResource> void compare(
             String part,

@@ -227,7 +227,7 @@ public record AuthorityDirectory(Path path) {
 
     /** Returns the name of the fabric that this authority belongs to. */
     public String fabric() throws IOException {
-        return trust().header().subject().cluster();
+        return trust().subject().cluster();
     }
 
     /** Returns the authority's private key in PEM format. Every cloud node needs a copy. */

@@ -42,11 +42,11 @@ public final class ClusterSetInventory {
         this.view = view;
         this.self = intent.fabric().cluster();
         this.now = now;
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         this.routes =
                 settings == null
                         ? List.of()
-                        : settings.payload().connectors().keySet().stream()
+                        : settings.connectors().keySet().stream()
                                 .map(view::clusterRoutes)
                                 .toList();
     }

@@ -174,7 +174,7 @@ final class ClusterSetJoinRegistrar {
         var stored = before == null ? null : before.profile();
         var header = request.profile().header();
         return stored != null
-                        && stored.header().writer().equals(header.writer())
+                        && stored.writer().equals(header.writer())
                         && stored.header().version().equals(header.version())
                 ? stored
                 : request.profile();

@@ -249,7 +249,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
         own.records().stream()
                 .filter(record ->
                         record.scope() instanceof Scope.Fabric
-                                && !record.header().type().equals(RecordType.CLUSTER_MEMBERSHIP))
+                                && !record.type().equals(RecordType.CLUSTER_MEMBERSHIP))
                 .forEach(all::add);
         // This membership record exists only for the check. It is never stored or sent.
         all.add(

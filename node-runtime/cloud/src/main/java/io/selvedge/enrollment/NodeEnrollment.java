@@ -217,7 +217,7 @@ public record NodeEnrollment(
         var missing = new HashSet<>(keys);
         var grants =
                 published.stream()
-                        .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
+                        .filter(record -> record.type().equals(RecordType.NODE_GRANT))
                         .toList();
         for (var record : SignedRecordFilters.decoded(grants)) {
             if (record.payload() instanceof NodeGrant grant
@@ -225,7 +225,7 @@ public record NodeEnrollment(
                     && (!grant.isSpare()
                             || SignedRecordFilters.payloads(published, Community.class).stream()
                                     .filter(each ->
-                                            each.members().contains(record.header().subject()))
+                                            each.members().contains(record.subject()))
                                     .map(Community::name)
                                     .toList()
                                     .containsAll(grant.communities()))) {
@@ -286,7 +286,7 @@ public record NodeEnrollment(
         var adopted = new ArrayList<String>();
         for (var record : view.stored(new Scope.Fabric())) {
             if (ProvisionalRevocation.matches(record.header())
-                    && view.isAuthority(record.header().writer())
+                    && view.isAuthority(record.writer())
                     && record.payload() instanceof Revocation(var key, _, var owner)
                     && owner != null) {
                 try (var _ = authority.lock()) {
@@ -362,8 +362,8 @@ public record NodeEnrollment(
 
     private static Map<RecordPublicKey, NodeGrant> grants(List<SignedRecord> published) {
         return published.stream()
-                .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
-                .map(NodeEnrollment::payload)
+                .filter(record -> record.type().equals(RecordType.NODE_GRANT))
+                .map(SignedRecord::decodePayload)
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)
                 .collect(

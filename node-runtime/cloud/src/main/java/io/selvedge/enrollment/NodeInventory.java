@@ -115,8 +115,7 @@ public record NodeInventory(
 
     private @Nullable NodeGrant grant(NodeKeys keys) {
         var self = view.writerOf(keys.recordKey());
-        var grant = self == null ? null : view.grant(self);
-        return grant == null ? null : grant.payload();
+        return view.nodeGrant(self);
     }
 
     /**
@@ -124,8 +123,7 @@ public record NodeInventory(
      * effect until it is published.
      */
     private @Nullable NodeGrant trustedGrant(String name) {
-        return view.grants().values().stream()
-                .map(grant -> grant.payload())
+        return view.nodeGrants()
                 .filter(grant -> grant.name().equals(name))
                 .findFirst()
                 .orElse(null);

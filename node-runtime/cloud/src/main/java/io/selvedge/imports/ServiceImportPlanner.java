@@ -197,15 +197,15 @@ record ServiceImportPlanner(
         var locations = new HashMap<IpAddress, Location>();
         for (var each : working) {
             var node = each.pod().node();
-            var grant = node == null ? null : inputs.facts.view().grant(node);
+            var grant = inputs.facts.view().nodeGrant(node);
             var zone = each.pod().attributes().zone();
             locations.put(
                     each.address(),
                     grant == null
                             ? new Location("", zone)
                             : new Location(
-                                    grant.payload().name(),
-                                    zone.isEmpty() ? grant.payload().zone() : zone));
+                                    grant.name(),
+                                    zone.isEmpty() ? grant.zone() : zone));
         }
         return locations;
     }

@@ -151,7 +151,7 @@ public sealed interface DeclaredObject {
      */
     record CniMetadata(
             boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
-        public static final CniMetadata NONE = new CniMetadata(false, false, List.of(), List.of());
+        
     }
 
     /**

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import java.time.Duration;
+import java.util.Map;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories;
@@ -39,8 +41,8 @@ public final class AuthorityWithoutAgent {
                 journal,
                 api,
                 directories,
-                CloudNodeDiscoverySources.of(List.of()),
-                AuditRetention.UNLIMITED);
+                new CloudNodeDiscoverySources(Map::of, List.of(), Path.of(""), ""),
+                new AuditRetention(Duration.ZERO));
     }
 
     public static CloudAuthority open(

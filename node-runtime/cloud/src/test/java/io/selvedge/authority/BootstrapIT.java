@@ -150,8 +150,8 @@ class BootstrapIT {
                             journal,
                             api,
                             null,
-                            CloudNodeDiscoverySources.of(ALL),
-                            AuditRetention.UNLIMITED);
+                            new CloudNodeDiscoverySources(Map::of, ALL, Path.of(""), ""),
+                            new AuditRetention(Duration.ZERO));
             var authority =
                     AuthorityWithoutAgent.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});

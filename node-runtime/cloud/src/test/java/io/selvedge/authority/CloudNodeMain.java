@@ -106,7 +106,7 @@ final class CloudNodeMain {
                                 directories(),
                                 new CloudNodeDiscoverySources(
                                         Map::of, all, home, setting("pod-selector")),
-                                AuditRetention.UNLIMITED),
+                                new AuditRetention(Duration.ZERO)),
                         _ -> CompletableFuture.completedFuture(List.copyOf(storedRecords)),
                         this::publish);
         var manager =

@@ -97,7 +97,7 @@ public record JoinResponse(
         var decoded = SignedRecordFilters.decoded(records);
         var view = View.of(decoded, invitation.root());
         var self = view.writerOf(recordKey);
-        var grant = self == null ? null : view.grant(self);
+        var grant = view.nodeGrant(self);
         if (self == null || grant == null) {
             throw invalidResponse(
                     "no grant that is trusted under the invitation's root key (a grant is the"
@@ -106,10 +106,10 @@ public record JoinResponse(
         }
         require(
                 self.cluster().equals(invitation.fabric())
-                        && grant.payload().name().equals(invitation.node())
-                        && grant.payload().ikeKey().equals(ikeKey),
+                        && grant.name().equals(invitation.node())
+                        && grant.ikeKey().equals(ikeKey),
                 "a grant for a different node (a grant is the signed record that admits a node)");
-        return grant.payload();
+        return grant;
     }
 
     private boolean isCertified(IkeKey ikeKey) {

@@ -281,8 +281,8 @@ final class AkkaClusterStarter implements AutoCloseable {
     }
 
     private void updateSeeds(AkkaClusterManager running, View view) {
-        var current = view.grant(identity.subject());
-        var own = current == null ? identity.grant() : current.payload();
+        var current = view.nodeGrant(identity.subject());
+        var own = current == null ? identity.grant() : current;
         running.update(
                 (own.isEdge() ? view.grants() : view.cloudGrants())
                         .values().stream()
@@ -369,13 +369,13 @@ final class AkkaClusterStarter implements AutoCloseable {
                             ? plan.assignment().unassigned()
                             : state.view().grants();
             for (var node : unprobed.keySet()) {
-                var grant = state.view().grant(node);
+                var grant = state.view().nodeGrant(node);
                 var replied =
                         grant == null
                                 ? null
-                                : replies.lastSeen(grant.payload().fabricAddress(), now);
+                                : replies.lastSeen(grant.fabricAddress(), now);
                 if (grant != null && replied != null) {
-                    lastSeen.putIfAbsent(grant.payload().name(), replied);
+                    lastSeen.putIfAbsent(grant.name(), replied);
                 }
             }
         }

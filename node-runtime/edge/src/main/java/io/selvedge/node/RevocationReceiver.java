@@ -50,7 +50,7 @@ public record RevocationReceiver(
                         instanceof Revocation(var key, _, var owner))
                 || owner == null
                 || !record.scope().equals(new Scope.Fabric())
-                || !current.trust().isActiveAuthority(record.header().writer())
+                || !current.trust().isActiveAuthority(record.writer())
                 || !new RecordVerifier().test(record)) {
             return problem(
                     403,

@@ -80,13 +80,13 @@ public final class ClusterSetIntentAssembler {
             View view,
             List<SignedRecord> trust,
             boolean notifyingHost) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         var assembler = new ClusterSetIntentAssembler(intent, view, trust);
         if (settings == null || ClusterSetStateUpdater.isStandalone(intent, state, view)) {
             assembler.checker.checkTranslationSettings(true);
             return new Result(intent, List.copyOf(assembler.problems));
         }
-        return assembler.plan(state, settings.payload(), notifyingHost);
+        return assembler.plan(state, settings, notifyingHost);
     }
 
     private Result plan(

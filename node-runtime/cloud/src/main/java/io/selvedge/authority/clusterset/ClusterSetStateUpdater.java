@@ -52,12 +52,12 @@ public final class ClusterSetStateUpdater {
      */
     public static ClusterSetState nextState(
             Intent intent, ClusterSetState state, View view, Predicate<String> isAbsent) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null) {
             return state;
         }
-        var own = MemberClusterRanges.of(settings.payload(), intent.clusterSet());
-        var limits = RemoteCidrLimits.of(settings.payload(), intent.clusterSet());
+        var own = MemberClusterRanges.of(settings, intent.clusterSet());
+        var limits = RemoteCidrLimits.of(settings, intent.clusterSet());
         var next =
                 state.members().isEmpty() || state.isMember()
                         ? state
@@ -143,7 +143,7 @@ public final class ClusterSetStateUpdater {
         var subject = ClusterSetAdmission.subject(view.clusterSet().self(), member.name());
         return view.stored(new Scope.ClusterSet()).stream()
                         .anyMatch(record ->
-                                record.header().subject().equals(subject)
+                                record.subject().equals(subject)
                                         && record.payload() instanceof ClusterSetAdmission admission
                                         && !admission.removed()
                                         && admission.generation() == member.version().generation()

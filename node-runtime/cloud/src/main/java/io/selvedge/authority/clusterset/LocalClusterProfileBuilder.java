@@ -41,7 +41,7 @@ public final class LocalClusterProfileBuilder {
     public static SortedSet<RecordPublicKey> trustWriters(View view) {
         return view.stored(new Scope.Fabric()).stream()
                 .filter(record -> isEmbedded(view, record))
-                .map(record -> record.header().writer())
+                .map(record -> record.writer())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -61,13 +61,13 @@ public final class LocalClusterProfileBuilder {
                         record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
                 .sorted(
                         Comparator.comparing(
-                                record -> !record.header().type().equals(RecordType.TRUST_BUNDLE)))
+                                record -> !record.type().equals(RecordType.TRUST_BUNDLE)))
                 .limit(MemberClusterProfile.MAX_TRUST_RECORDS)
                 .toList();
     }
 
     private static boolean isEmbedded(View view, DecodedRecord record) {
-        var writer = record.header().writer();
+        var writer = record.writer();
         return switch (record.payload()) {
             case Payload.TrustBundle _ -> writer.equals(root(view));
             case Payload.Revocation revocation ->
@@ -95,10 +95,10 @@ public final class LocalClusterProfileBuilder {
             boolean left) {
         var pods = new TreeMap<String, SortedSet<Cidr>>();
         members.forEach(member -> pods.put(member, new TreeSet<>()));
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         var cloud =
                 new ArrayList<Cidr>(
-                        settings == null ? List.of() : settings.payload().cloud().pods());
+                        settings == null ? List.of() : settings.cloud().pods());
         for (var trusted : view.grants().values()) {
             var grant = trusted.payload();
             if (!grant.isEdge()) {
@@ -122,7 +122,7 @@ public final class LocalClusterProfileBuilder {
                 intent.zone(),
                 intent.region(),
                 trust.stream().map(SignedRecord::bytes).toList(),
-                settings == null ? List.of() : connectors(view, settings.payload()),
+                settings == null ? List.of() : connectors(view, settings),
                 pods,
                 left);
     }
@@ -144,7 +144,7 @@ public final class LocalClusterProfileBuilder {
         var previous =
                 view.stored(scope).stream()
                         .filter(record ->
-                                record.header().writer().equals(authority.key())
+                                record.writer().equals(authority.key())
                                         && record.payload() instanceof MemberClusterProfile)
                         .max(Comparator.comparing(record -> record.header().version()))
                         .orElse(null);
@@ -168,11 +168,11 @@ public final class LocalClusterProfileBuilder {
         var byAddress = new TreeMap<IpAddress, Map.Entry<Payload.NodeGrant, List<IpAddress>>>();
         settings.connectors()
                 .forEach((node, addresses) -> {
-                    var grant = view.grant(node);
-                    if (grant != null && grant.payload().isConnector()) {
+                    var grant = view.nodeGrant(node);
+                    if (grant != null && grant.isConnector()) {
                         byAddress.put(
-                                grant.payload().fabricAddress(),
-                                Map.entry(grant.payload(), addresses));
+                                grant.fabricAddress(),
+                                Map.entry(grant, addresses));
                     }
                 });
         var offsets = new HashSet<Integer>();

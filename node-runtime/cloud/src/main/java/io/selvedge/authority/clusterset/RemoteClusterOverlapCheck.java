@@ -29,11 +29,11 @@ public final class RemoteClusterOverlapCheck {
      */
     public static IntentSourceReadResult.Snapshot check(
             IntentSourceReadResult.Snapshot declared, View view, ClusterSetIntent current) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null || view.clusterSet().clusters().size() < 2) {
             return declared;
         }
-        var before = MemberClusterRanges.of(settings.payload(), current);
+        var before = MemberClusterRanges.of(settings, current);
         var others =
                 view.clusterSet().clusters().values().stream()
                         .map(each -> MemberClusterRanges.of(each.published()))

@@ -33,8 +33,8 @@ public final class StoredClusterSetRecordCheck {
                         record.payload() instanceof ClusterSetMembership
                                 || record.payload() instanceof ClusterSetAdmission)
                 .filter(record ->
-                        view.trust().isActiveAuthority(record.header().writer())
-                                && !view.isRevoked(record.header().writer()))
+                        view.trust().isActiveAuthority(record.writer())
+                                && !view.isRevoked(record.writer()))
                 .map(DecodedRecord::payload)
                 .toList();
     }

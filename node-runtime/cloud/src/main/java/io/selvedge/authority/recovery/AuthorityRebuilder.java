@@ -136,7 +136,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         for (var decoded : SignedRecordFilters.decoded(storedRecords)) {
             if (decoded.payload() instanceof Revocation revocation
                     && revocation.holder() != null
-                    && view.isAuthority(decoded.header().writer())
+                    && view.isAuthority(decoded.writer())
                     && view.isRevoked(revocation.revoked())) {
                 revoked.computeIfAbsent(revocation.holder().name(), _ -> new TreeSet<>())
                         .add(revocation.revoked());
@@ -148,8 +148,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     /** Returns the latest trust bundle signed by the root. */
     public SignedRecord trust() throws IOException {
         return storedRecords.stream()
-                .filter(record -> record.header().type().equals(RecordType.TRUST_BUNDLE))
-                .filter(record -> record.header().writer().equals(location.root()))
+                .filter(record -> record.type().equals(RecordType.TRUST_BUNDLE))
+                .filter(record -> record.writer().equals(location.root()))
                 .max(Comparator.comparing(SignedRecord::version))
                 .orElseThrow(() ->
                         new IOException(
@@ -202,7 +202,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      */
     public AuthorityRebuilder install(ReplacementKey successor) throws IOException {
         var records = new ArrayList<>(RecordBundleFile.read(location.recordsFile()));
-        records.removeIf(record -> record.header().type().equals(RecordType.TRUST_BUNDLE));
+        records.removeIf(record -> record.type().equals(RecordType.TRUST_BUNDLE));
         records.add(successor.trustBundle());
         RecordBundleFile.write(location.recordsFile(), records);
         location.secrets().put(successor.keys().toPem());
@@ -285,14 +285,14 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         var after = view().with(retirement.revocation());
         var trusted = new ArrayList<>(storedRecords);
         trusted.removeIf(record -> {
-            var writer = record.header().writer();
+            var writer = record.writer();
             return !after.isAuthority(writer) || after.isRevoked(writer);
         });
         var newest = SignedRecordFilters.newest(trusted);
         var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
         newest.stream()
-                .filter(record -> record.header().type().equals(RecordType.REVOCATION))
-                .filter(record -> record.header().writer().equals(location.root()))
+                .filter(record -> record.type().equals(RecordType.REVOCATION))
+                .filter(record -> record.writer().equals(location.root()))
                 .filter(record -> !record.slot().equals(retirement.revocation().slot()))
                 .forEach(records::add);
         records.add(retirement.revocation());
@@ -309,7 +309,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         var writers =
                 SignedRecordFilters.decoded(storedRecords).stream()
                         .filter(decoded -> decoded.payload() instanceof FabricSettings)
-                        .map(decoded -> decoded.header().writer())
+                        .map(decoded -> decoded.writer())
                         .collect(Collectors.toSet());
         var known = activeAuthorities.stream().filter(writers::contains).toList();
         if (Files.exists(location.key())) {

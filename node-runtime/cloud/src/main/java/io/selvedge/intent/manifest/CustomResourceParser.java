@@ -57,11 +57,10 @@ final class CustomResourceParser {
 
     static DeclaredObject community(YamlField document) throws ManifestException {
         var name = name(document);
-        var spec = document.find("spec");
-        var selection = spec == null ? NodeSelection.NONE : selection(spec);
-        var items = spec == null ? List.<YamlField>of() : spec.items("members");
+        var spec = document.section("spec");
+var selection = selection(spec);
         var members = new ArrayList<ValueWithLocation<String>>();
-        for (var member : items) {
+        for (var member : spec.items("members")) {
             String text = member.text();
             int dot = text.indexOf('.');
             if (dot <= 0 || dot == text.length() - 1) {
@@ -136,19 +135,15 @@ final class CustomResourceParser {
      */
     static DeclaredObject cluster(YamlField document) throws ManifestException {
         var name = name(document);
-        var spec = document.find("spec");
-        if (spec != null) {
-            spec.allowOnly(
-                    Set.of(
+        var spec = document.section("spec").allowOnly(Set.of(
                             "cidrs",
                             "exportNamespaces",
                             "translateCIDRs",
                             "token",
                             "endpoints",
                             "endPoints"));
-        }
-        var cidrs = spec == null ? null : spec.find("cidrs");
-        var limit = spec == null ? null : spec.find("exportNamespaces");
+        var cidrs = spec.find("cidrs");
+        var limit = spec.find("exportNamespaces");
         var namespaces = new TreeSet<String>();
         if (limit != null) {
             if (limit.items().isEmpty() || limit.items().size() > MAX_EXPORT_NAMESPACES) {
@@ -172,7 +167,7 @@ final class CustomResourceParser {
                 name.location(),
                 podCidrs,
                 namespaces,
-                spec != null && spec.flag("translateCIDRs", false),
+                spec.flag("translateCIDRs", false),
                 document.usedManifest());
     }
 
@@ -218,7 +213,6 @@ final class CustomResourceParser {
         if (workloads != null && !fromKubernetes) {
             onIgnored.accept(
                     workloads
-                            .location()
                             .warning(
                                     "is ignored, because the operator runs only if the"
                                             + " authority reads from Kubernetes",
@@ -250,7 +244,7 @@ final class CustomResourceParser {
             pools.add(podPool(item));
         }
         var remoteCidrs = RemoteClusterCidrParser.remoteCidrs(spec.find("remoteCIDRs"));
-        var policies = spec.find("networkPolicy");
+        var policies = spec.section("networkPolicy");
         return new DeclaredObject.OfFabric(
                 ManifestValueParser.clusterName(name),
                 name.location(),
@@ -269,7 +263,7 @@ final class CustomResourceParser {
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
                 offlineLimit(spec.find("revokeAfterOffline")),
-                policies == null || policies.allowOnly(Set.of("enabled")).flag("enabled", true),
+                policies.allowOnly(Set.of("enabled")).flag("enabled", true),
                 fromKubernetes,
                 document.usedManifest());
     }
@@ -389,8 +383,7 @@ final class CustomResourceParser {
         item.allowOnly(Set.of("node", "publicAddresses", "drain"));
         var node = item.get("node", "node: cloud1");
         var name = new ValueWithLocation<>(ManifestValueParser.name(node), node.location());
-        var drainField = item.find("drain");
-        boolean drain = drainField != null && drainField.flag();
+        boolean drain = item.flag("drain", false);
         var list = item.find("publicAddresses");
         if (list == null) {
             return new Connector(name, List.of(), List.of(), 0, drain);

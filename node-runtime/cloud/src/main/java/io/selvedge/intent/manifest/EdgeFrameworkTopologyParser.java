@@ -43,9 +43,9 @@ final class EdgeFrameworkTopologyParser {
     /** Returns the topology levels to try in order, or an empty list for no restriction. */
     static List<TopologyLevel> levels(YamlField metadata, Consumer<ManifestError> onIgnored)
             throws ManifestException {
-        var annotations = metadata.find("annotations");
+        var annotations = metadata.section("annotations");
         for (var name : ANNOTATIONS) {
-            var field = annotations == null ? null : annotations.find(name);
+            var field = annotations.find(name);
             if (field == null) {
                 continue;
             }
@@ -54,8 +54,7 @@ final class EdgeFrameworkTopologyParser {
             keys.forEach(key -> levels.add(LEVELS.getOrDefault(key, TopologyLevel.SITE)));
             if (!LEVELS.keySet().containsAll(keys)) {
                 onIgnored.accept(
-                        field.location()
-                                .warning(
+                        field.warning(
                                         "refers to a group of nodes that Selvedge does not know, so"
                                                 + " Selvedge uses the client's site instead",
                                         ("give the nodes of each group the same %s label, and"

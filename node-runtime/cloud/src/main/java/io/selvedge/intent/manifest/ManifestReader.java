@@ -226,7 +226,6 @@ public final class ManifestReader {
      * Marks the labels of an object as read, so that they are stored for {@code get --selector}.
      */
     private static void recordLabels(YamlField document) throws ManifestException {
-        var metadata = document.find("metadata");
-        var _ = metadata == null ? null : metadata.texts("labels");
+        var _ = document.section("metadata").texts("labels");
     }
 }

@@ -76,7 +76,7 @@ public final class NodeManifestParser {
         var subnets = annotations.find(SUBNETS);
         var podCidrs =
                 subnets == null
-                        ? podCidrs(document.find("spec"))
+                        ? podCidrs(document.section("spec"))
                         : ManifestValueParser.listedCidrs(subnets);
         var publicAddresses = publicAddresses(annotations, onIgnored);
         var node =
@@ -92,7 +92,7 @@ public final class NodeManifestParser {
                         new TreeSet<>(),
                         new CloudToEdgeAccess(
                                 isDenied(labels.find(CloudToEdgeAccess.LABEL)),
-                                new TreeSet<>(internalAddresses(document.find("status")))),
+                                new TreeSet<>(internalAddresses(document.section("status")))),
                         publicAddresses.port());
         var tunnels =
                 Stream.of(VXLAN, IPIP, VXLAN_V6)
@@ -106,7 +106,7 @@ public final class NodeManifestParser {
                         annotated,
                         annotated
                                 ? List.copyOf(
-                                        ValueWithLocation.values(podCidrs(document.find("spec"))))
+                                        ValueWithLocation.values(podCidrs(document.section("spec"))))
                                 : List.of(),
                         firstOfEachFamily(tunnels));
         return new DeclaredObject.OfNode(
@@ -115,13 +115,13 @@ public final class NodeManifestParser {
                 podCidrs,
                 publicAddresses.hosts(),
                 marks,
-                isReadinessUnknown(document.find("status")),
+                isReadinessUnknown(document.section("status")),
                 Map.copyOf(LabelAndSelectorParser.labels(metadata, "labels")),
                 document.usedManifest());
     }
 
-    private static boolean isReadinessUnknown(@Nullable YamlField status) throws ManifestException {
-        for (var item : status == null ? List.<YamlField>of() : status.items("conditions")) {
+    private static boolean isReadinessUnknown(YamlField status) throws ManifestException {
+        for (var item :  status.items("conditions")) {
             if (item.text("type").equals("Ready")) {
                 // In a hand-written manifest, an unquoted True or False is a YAML boolean.
                 var value = item.find("status");
@@ -137,13 +137,12 @@ public final class NodeManifestParser {
      */
     static RejectedChangeAccessRemoval accessLabels(YamlField document) {
         try {
-            var labels = document.get("metadata", "").find("labels");
-            var fields = labels == null ? Map.<String, YamlField>of() : labels.fields();
+            var fields = document.get("metadata", "").section("labels").fields();
             var cloud = fields.get(CloudToEdgeAccess.LABEL);
             return new RejectedChangeAccessRemoval.NodeLabels(
                     cloud != null && !(cloud.isText() && cloud.text().equals("true")),
                     fields.containsKey(IntentAssembler.RELAY_LABEL),
-                    isReadinessUnknown(document.find("status")),
+                    isReadinessUnknown(document.section("status")),
                     validLabels(document.get("metadata", "")));
         } catch (ManifestException _) {
             return new RejectedChangeAccessRemoval.NodeLabels(true, false, false, null);
@@ -166,10 +165,10 @@ public final class NodeManifestParser {
         return label != null && !label.value().equals("true");
     }
 
-    private static List<IpAddress> internalAddresses(@Nullable YamlField status)
+    private static List<IpAddress> internalAddresses(YamlField status)
             throws ManifestException {
         var texts = new ArrayList<String>();
-        for (var item : status == null ? List.<YamlField>of() : status.items("addresses")) {
+        for (var item :  status.items("addresses")) {
             if (item.text("type").equals(INTERNAL)) {
                 texts.add(item.text("address"));
             }
@@ -251,10 +250,10 @@ public final class NodeManifestParser {
      * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs
      * from the Fabric's pod pools.
      */
-    private static List<ValueWithLocation<Cidr>> podCidrs(@Nullable YamlField spec)
+    private static List<ValueWithLocation<Cidr>> podCidrs(YamlField spec)
             throws ManifestException {
-        var single = spec == null ? null : spec.find("podCIDR");
-        var list = spec == null ? null : spec.find("podCIDRs");
+        var single =  spec.find("podCIDR");
+        var list =  spec.find("podCIDRs");
         if (single == null) {
             return list == null ? List.of() : nonEmptyCidrs(list);
         }

@@ -48,12 +48,11 @@ public final class PodManifestParser {
         var metadata = document.get("metadata", "metadata: { name: till }");
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { nodeName: edge1 }");
-        var status = document.find("status");
+        var status = document.section("status");
         // A pod that only changes its phase must yield an equal declaration.
         boolean isIgnored =
                 spec.unrecorded().flag("hostNetwork", false)
-                        || (status != null
-                                && FINISHED_PHASES.contains(status.unrecorded().text("phase")));
+                        || FINISHED_PHASES.contains(status.unrecorded().text("phase"));
         var node =
                 isIgnored || spec.text("nodeName").isEmpty()
                         ? ""
@@ -65,7 +64,7 @@ public final class PodManifestParser {
                         uid(metadata),
                         LabelAndSelectorParser.labels(metadata, "labels"),
                         ports(spec),
-                        status == null ? List.of() : addresses(status));
+                         addresses(status));
         var manifest = document.usedManifest();
         if (!PolicySizeLimit.canStore(pod.labels(), pod.ports())) {
             pod = pod.asOversized();
@@ -77,8 +76,7 @@ public final class PodManifestParser {
     }
 
     private static String uid(YamlField metadata) throws ManifestException {
-        var annotations = metadata.find("annotations");
-        var mirror = annotations == null ? "" : annotations.text(MIRROR_ANNOTATION);
+        var mirror = metadata.section("annotations").text(MIRROR_ANNOTATION);
         return ManifestValueParser.labelValue(
                 new ValueWithLocation<>(
                         mirror.isEmpty() ? metadata.text("uid") : mirror, metadata.location()));

@@ -210,8 +210,8 @@ final class PolicyManifestParser {
     }
 
     private boolean isSubstitute() throws ManifestException {
-        var annotations = metadata.find("annotations");
-        return annotations != null && annotations.find(SUBSTITUTE) != null;
+        var annotations = metadata.section("annotations");
+        return annotations.find(SUBSTITUTE) != null;
     }
 
     private static String rulesField(Direction direction) {
@@ -239,7 +239,6 @@ final class PolicyManifestParser {
             } else if (!list.isEmpty()) {
                 warnings.add(
                         spec.get(rulesField(direction), "")
-                                .location()
                                 .warning(
                                         "has no effect, because policyTypes does not list "
                                                 + DIRECTIONS.get(direction),
@@ -478,8 +477,7 @@ final class PolicyManifestParser {
             return networks;
         }
         warnings.add(
-                peer.location()
-                        .warning(
+                peer.warning(
                                 "the peer type '%s' is not supported, so %s"
                                         .formatted(
                                                 field,

@@ -88,18 +88,6 @@ record PublicAddresses(List<IpAddress> addresses, List<ValueWithLocation<String>
         return addresses.isEmpty() && hosts.isEmpty();
     }
 
-    /** Returns the entries in the format in which they are parsed. */
-    List<String> texts() {
-        return Stream.concat(
-                        addresses.stream()
-                                .map(each ->
-                                        port != 0 && each.isV6()
-                                                ? "[" + each + "]"
-                                                : each.toString()),
-                        hosts.stream().map(ValueWithLocation::value))
-                .map(each -> port == 0 ? each : each + ":" + port)
-                .toList();
-    }
 
     private static List<HostAndPort> split(List<ValueWithLocation<String>> texts)
             throws ManifestException {

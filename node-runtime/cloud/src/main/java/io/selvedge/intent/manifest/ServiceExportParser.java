@@ -27,23 +27,19 @@ final class ServiceExportParser {
     static OfServiceExport read(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");
-        var labels = new TreeMap<String, String>();
-        var annotations = new TreeMap<String, String>();
-        var spec = document.find("spec");
-        if (spec != null) {
-            spec.allowOnly(Set.of(LABELS, ANNOTATIONS));
-            labels.putAll(LabelAndSelectorParser.labels(spec, LABELS));
-            spec.texts(ANNOTATIONS).forEach((key, value) -> annotations.put(key, value.value()));
-            checkKeys(spec, LABELS);
-            checkKeys(spec, ANNOTATIONS);
-            int size = ServiceExportSettings.size(labels) + ServiceExportSettings.size(annotations);
-            if (size > ServiceExportSettings.MAX_METADATA_BYTES) {
-                throw spec.fault(
+        var spec = document.section("spec").allowOnly(Set.of(LABELS, ANNOTATIONS));
+var labels = LabelAndSelectorParser.labels(spec, LABELS);
+var annotations = new TreeMap<String, String>();
+spec.texts(ANNOTATIONS).forEach((key, value) -> annotations.put(key, value.value()));
+checkKeys(spec, LABELS);
+checkKeys(spec, ANNOTATIONS);
+int size = ServiceExportSettings.size(labels) + ServiceExportSettings.size(annotations);
+if (size > ServiceExportSettings.MAX_METADATA_BYTES) {
+throw spec.fault(
                         "the exported labels and annotations have %d bytes, and the limit is %d"
                                 .formatted(size, ServiceExportSettings.MAX_METADATA_BYTES),
                         "export fewer or shorter labels and annotations");
-            }
-        }
+}
         return new OfServiceExport(
                 UnvalidatedManifestObject.namespace(metadata)
                         + "/"

@@ -40,9 +40,8 @@ final class ServiceExposureParser {
         }
         var vips = new TreeSet<IpAddress>();
         var proxies = new TreeSet<IpAddress>();
-        var status = document.find("status");
-        var balancer = status == null ? null : status.find("loadBalancer");
-        for (var ingress : balancer == null ? List.<YamlField>of() : balancer.items("ingress")) {
+        var balancer = document.section("status").section("loadBalancer");
+        for (var ingress :  balancer.items("ingress")) {
             var ip = ingress.find("ip");
             if (ip != null && !ip.text().isEmpty() && isLoadBalancer(spec, ip, onIgnored)) {
                 switch (ingress.text("ipMode")) {
@@ -50,8 +49,7 @@ final class ServiceExposureParser {
                     case "Proxy" -> addAddress(ip, proxies, onIgnored);
                     default ->
                             onIgnored.accept(
-                                    ingress.location()
-                                            .warning(
+                                    ingress.warning(
                                                     "is not served because its ipMode is unknown",
                                                     "use VIP or Proxy"));
                 }
@@ -78,8 +76,7 @@ final class ServiceExposureParser {
         boolean matches = spec.text("type").equals("LoadBalancer");
         if (!matches) {
             onIgnored.accept(
-                    field.location()
-                            .warning(
+                    field.warning(
                                     "is ignored because the Service is not a load balancer",
                                     "set type: LoadBalancer, or remove the field"));
         }
@@ -102,8 +99,7 @@ final class ServiceExposureParser {
             YamlField metadata, YamlField spec, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var fields = new ArrayList<>(spec.items("loadBalancerSourceRanges"));
-        var annotations = metadata.find("annotations");
-        var annotation = annotations == null ? null : annotations.find(SOURCE_RANGES);
+        var annotation = metadata.section("annotations").find(SOURCE_RANGES);
         if (fields.isEmpty() && annotation != null && !annotation.text().isBlank()) {
             for (var text : annotation.text().split(",", -1)) {
                 fields.add(annotation.withText(text));
@@ -117,8 +113,7 @@ final class ServiceExposureParser {
             var range = range(field);
             if (range == null) {
                 onIgnored.accept(
-                        field.location()
-                                .warning(
+                        field.warning(
                                         "is not a CIDR, so no load balancer address is served",
                                         "use a form such as 192.0.2.0/24"));
                 return null;
@@ -129,7 +124,6 @@ final class ServiceExposureParser {
         if (merged.size() > MAX_SOURCE_RANGES) {
             onIgnored.accept(
                     fields.getFirst()
-                            .location()
                             .warning(
                                     ("is one of %d source ranges, but the limit is %d, so no load"
                                                     + " balancer address is served")
@@ -168,8 +162,7 @@ final class ServiceExposureParser {
         }
         if (!spec.text("externalTrafficPolicy").equals("Local")) {
             onIgnored.accept(
-                    port.location()
-                            .warning(
+                    port.warning(
                                     "is ignored because the external traffic policy is Cluster",
                                     "set externalTrafficPolicy: Local, or remove the field"));
             return 0;

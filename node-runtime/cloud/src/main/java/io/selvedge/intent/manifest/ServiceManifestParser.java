@@ -136,10 +136,8 @@ final class ServiceManifestParser {
      * precedence over {@code trafficDistribution}.
      */
     private static boolean hasAutomaticHints(YamlField metadata) throws ManifestException {
-        var annotations = metadata.find("annotations");
-        if (annotations == null) {
-            return false;
-        }
+        var annotations = metadata.section("annotations");
+        
         var legacy = annotations.text("service.kubernetes.io/topology-aware-hints");
         return (legacy.isEmpty() ? annotations.text(TOPOLOGY_MODE) : legacy)
                 .equalsIgnoreCase("auto");
@@ -147,21 +145,19 @@ final class ServiceManifestParser {
 
     private static boolean isGlobal(YamlField metadata, Consumer<ManifestError> onIgnored)
             throws ManifestException {
-        var labels = metadata.find("labels");
-        var label = labels == null ? null : labels.find(GLOBAL);
+        var labels = metadata.section("labels");
+var label = labels.find(GLOBAL);
         if (label != null && !List.of("true", "false").contains(label.text())) {
             onIgnored.accept(
-                    label.location()
-                            .warning(
+                    label.warning(
                                     "has no effect, because its value is not 'true'",
                                     "set the value to \"true\", or remove the label"));
         }
-        return labels != null && labels.text(GLOBAL).equals("true");
+        return labels.text(GLOBAL).equals("true");
     }
 
     private static List<TopologyLevel> nearness(YamlField metadata) throws ManifestException {
-        var annotations = metadata.find("annotations");
-        var field = annotations == null ? null : annotations.find(NEAREST);
+        var field = metadata.section("annotations").find(NEAREST);
         var steps = new ArrayList<TopologyLevel>();
         if (field != null) {
             for (var level :
@@ -248,9 +244,7 @@ final class ServiceManifestParser {
         if (!affinity.text().equals("ClientIP")) {
             throw affinity.fault("is not a valid session affinity", "use ClientIP or None");
         }
-        var config = spec.find("sessionAffinityConfig");
-        var client = config == null ? null : config.find("clientIP");
-        var seconds = client == null ? null : client.find("timeoutSeconds");
+        var seconds = spec.section("sessionAffinityConfig").section("clientIP").find("timeoutSeconds");
         return seconds == null ? DEFAULT_AFFINITY_SECONDS : number(seconds, AFFINITY_SECONDS_MAX);
     }
 
@@ -263,8 +257,7 @@ final class ServiceManifestParser {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
         var name = metadata.get("name", "name: till-1");
         var namespace = UnvalidatedManifestObject.namespace(metadata);
-        var labels = metadata.find("labels");
-        var service = labels == null ? "" : labels.text(SERVICE_NAME);
+        var service = metadata.section("labels").text(SERVICE_NAME);
         return new DeclaredObject.OfEndpointSlice(
                 namespace + "/" + ManifestValueParser.name(name),
                 name.location(),
@@ -302,12 +295,11 @@ final class ServiceManifestParser {
                                                 ServiceSpec.PodAttributes.DEFAULT))));
                 break;
             }
-            var target = endpoint.find("targetRef");
+            var target = endpoint.section("targetRef");
             // Nodes look for a named pod in the Service's namespace, so a pod of another namespace
             // is known only by its address.
             var name =
-                    target != null
-                                    && target.text("kind").equals("Pod")
+                    target.text("kind").equals("Pod")
                                     && List.of("", namespace).contains(target.text("namespace"))
                             ? ManifestValueParser.name(target.get("name", "name: till-0"))
                             : "";
@@ -341,17 +333,16 @@ final class ServiceManifestParser {
 
     private static ServiceSpec.PodAttributes attributes(YamlField endpoint)
             throws ManifestException {
-        var conditions = endpoint.find("conditions");
+        var conditions = endpoint.section("conditions");
         var condition =
-                conditions == null || conditions.flag("ready", true)
+                 conditions.flag("ready", true)
                         ? EndpointCondition.READY
                         : conditions.flag("serving", true) && conditions.flag("terminating", false)
                                 ? EndpointCondition.DRAINING
                                 : EndpointCondition.UNREADY;
-        var hints = endpoint.find("hints");
+        var hints = endpoint.section("hints");
         var flags = new TreeSet<ServiceSpec.EndpointFlag>();
-        if (conditions != null
-                && condition == EndpointCondition.UNREADY
+        if ( condition == EndpointCondition.UNREADY
                 && conditions.flag("terminating", false)) {
             flags.add(ServiceSpec.EndpointFlag.TERMINATING);
         }
@@ -365,10 +356,10 @@ final class ServiceManifestParser {
                 flags);
     }
 
-    private static List<String> names(@Nullable YamlField hints, String kind)
+    private static List<String> names(YamlField hints, String kind)
             throws ManifestException {
         var names = new ArrayList<String>();
-        for (var hint : hints == null ? List.<YamlField>of() : hints.items(kind)) {
+        for (var hint :  hints.items(kind)) {
             names.add(hint.get("name", "name: a").text());
         }
         return names;

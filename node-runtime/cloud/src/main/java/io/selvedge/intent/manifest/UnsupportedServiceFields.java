@@ -85,21 +85,20 @@ final class UnsupportedServiceFields {
             check.fields(port, SLICE_PORT);
             if (port.find("port") == null) {
                 onIgnored.accept(
-                        port.location()
-                                .warning(
+                        port.warning(
                                         "is ignored because it has no port number",
                                         "list each port with its number"));
             }
         }
         for (var endpoint : slice.items("endpoints")) {
             check.fields(endpoint, ENDPOINT);
-            check.fields(endpoint.find("conditions"), Set.of("ready", "serving", "terminating"));
-            check.fields(endpoint.find("hints"), Set.of("forNodes", "forZones"));
+            check.fields(endpoint.section("conditions"), Set.of("ready", "serving", "terminating"));
+            check.fields(endpoint.section("hints"), Set.of("forNodes", "forZones"));
         }
     }
 
-    private void fields(@Nullable YamlField parent, Set<String> known) throws ManifestException {
-        if (parent == null || reported) {
+    private void fields(YamlField parent, Set<String> known) throws ManifestException {
+        if ( reported) {
             return;
         }
         for (var field : parent.fields().entrySet()) {
@@ -107,7 +106,6 @@ final class UnsupportedServiceFields {
                 reported = true;
                 onIgnored.accept(
                         field.getValue()
-                                .location()
                                 .warning(
                                         "is not implemented by Selvedge and has no effect",
                                         "remove the field, or correct its name"));
@@ -119,8 +117,7 @@ final class UnsupportedServiceFields {
         var field = parent.find(name);
         if (field != null && !field.text().isEmpty() && !known.contains(field.text())) {
             onIgnored.accept(
-                    field.location()
-                            .warning(
+                    field.warning(
                                     "'%s' is not implemented by Selvedge".formatted(field.text()),
                                     "use one of " + String.join(", ", known)));
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestJson;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.ValueWithLocation;
@@ -203,6 +204,10 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
         return new ManifestException(location().error(problem, fix));
     }
 
+    ManifestError warning(String problem, String fix) {
+        return location().warning(problem, fix);
+    }
+
     /** Returns the named field of this mapping, or null if the field is absent or null. */
     public @Nullable YamlField find(String name) throws ManifestException {
         var found = values().get(name);
@@ -221,6 +226,12 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
                             .error("is missing", "add it, for example " + example));
         }
         return found;
+    }
+
+    /** Returns the named child, or an empty mapping in its place if the child is absent. */
+    YamlField section(String name) throws ManifestException {
+        var field = find(name);
+        return field != null ? field : new YamlField(file, child(name), nodeOf(Map.of()), used);
     }
 
     /** Returns the fields of this mapping in document order. A duplicate key is an error. */
@@ -409,6 +420,7 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
             }
             return value;
         }
+
     }
 
     private boolean isNull() {

@@ -98,11 +98,6 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
             Function<DiagnosticsRequest, ApiResponse> diagnostics,
             Supplier<Map<String, Instant>> lastSeen,
             LongSupplier healthVersion) {
-        public NodeHealthSource(
-                Function<DiagnosticsRequest, ApiResponse> diagnostics,
-                Supplier<Map<String, Instant>> lastSeen) {
-            this(diagnostics, lastSeen, () -> 0);
-        }
     }
 
     private KubeStatusWriter(

@@ -4,6 +4,9 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import io.selvedge.intent.ValueWithLocation;
+import java.util.stream.Stream;
 import io.selvedge.intent.DeclaredObject;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,14 +58,18 @@ class PublicAddressesTest {
                                 .formatted(NodeManifestParser.PUBLIC_ADDRESSES, written));
 
         var declared = (DeclaredObject.OfNode) read.declarations().getFirst();
-        var node = declared.node();
-        assertThat(
-                        new PublicAddresses(
-                                        node.publicAddresses(),
-                                        declared.publicHosts(),
-                                        node.publicPort())
-                                .texts())
+        assertThat(texts(declared))
                 .containsExactly(expected.split(" "));
         assertThat(read.rejections()).hasSize(rejections);
+    }
+
+    private static List<String> texts(DeclaredObject.OfNode declared) {
+        int port = declared.node().publicPort();
+        return Stream.concat(
+                        declared.node().publicAddresses().stream()
+                                .map(each -> port != 0 && each.isV6() ? "[" + each + "]" : each.toString()),
+                        declared.publicHosts().stream().map(ValueWithLocation::value))
+                .map(each -> port == 0 ? each : each + ":" + port)
+                .toList();
     }
 }

@@ -164,10 +164,10 @@ record ConnectionEndLocator(
     /** Returns whether the text is an address in the Service CIDRs. */
     static boolean isServiceAddress(ViewAndPlan state, String text) {
         var address = ConnectivityExplainer.address(text);
-        var settings = state.view().settings();
+        var settings = state.view().fabricSettings();
         return address != null
                 && settings != null
-                && address.isWithin(settings.payload().serviceCidrs());
+                && address.isWithin(settings.serviceCidrs());
     }
 
     /**
@@ -229,24 +229,23 @@ record ConnectionEndLocator(
     }
 
     private boolean isInPodNetwork(IpAddress address) {
-        var settings = state.view().settings();
-        return settings != null && address.isWithin(settings.payload().clusterCidrs());
+        var settings = state.view().fabricSettings();
+        return settings != null && address.isWithin(settings.clusterCidrs());
     }
 
     CloudNetwork cloud() {
-        var settings = state.view().settings();
-        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+        return state.view().cloud();
     }
 
     private LocatedEnd at(IpAddress address) {
         var text = address.toString();
         var node = ConnectivityExplainer.find(state.view(), text);
-        var settings = state.view().settings();
+        var settings = state.view().fabricSettings();
         if (node == null && settings != null && !address.isWithin(cloud().pods())) {
-            if (address.isWithin(settings.payload().serviceCidrs())) {
+            if (address.isWithin(settings.serviceCidrs())) {
                 throw notAPod(text);
             }
-            if (address.isWithin(settings.payload().clusterCidrs())
+            if (address.isWithin(settings.clusterCidrs())
                     && nodeResolver.remote(state, text) == null) {
                 node = nodeResolver.node(state, text);
             }

@@ -222,7 +222,7 @@ public final class DiagnosticsService {
     }
 
     private String answerRemote(ViewAndPlan state, Subject senderNode, PeerRequest request) {
-        var self = state.plan().self();
+        var self = state.self();
         return switch (request) {
             case Path(var to) ->
                     to.equals(self.toString()) ? "" : Json.write(pairs.explainLocally(state, to));
@@ -358,7 +358,7 @@ public final class DiagnosticsService {
 
     /** Returns all nodes on a cloud node, and otherwise only the local node. */
     private static Collection<Subject> visibleNodes(ViewAndPlan state) {
-        var self = state.plan().self();
+        var self = state.self();
         return isCloud(state, self) ? state.view().grants().keySet() : List.of(self);
     }
 
@@ -366,7 +366,7 @@ public final class DiagnosticsService {
             ViewAndPlan state, Subject node, String revision) {
         var name = name(state, node);
 
-        return node.equals(state.plan().self())
+        return node.equals(state.self())
                 ? CompletableFuture.completedStage(
                         NodeCheckResult.local(name, statusRegistry, state, revision))
                 : remoteNodes.query(
@@ -380,7 +380,7 @@ public final class DiagnosticsService {
 
     private ViewAndPlan state() {
         var state = statusRegistry.viewAndPlan();
-        if (state == null || state.view().grant(state.plan().self()) == null) {
+        if (state == null || state.ownGrant() == null) {
             var grantFault = statusRegistry.problems().faults().get(StatusRegistry.GRANT_FAULT);
             throw new QueryException(
                     503,
@@ -393,8 +393,8 @@ public final class DiagnosticsService {
     }
 
     static boolean isCloud(ViewAndPlan state, Subject node) {
-        var grant = state.view().grant(node);
-        return grant != null && grant.payload().roles().contains(Role.CLOUD);
+        var grant = state.view().nodeGrant(node);
+        return grant != null && grant.roles().contains(Role.CLOUD);
     }
 
     static String name(ViewAndPlan state, Subject node) {
@@ -402,6 +402,6 @@ public final class DiagnosticsService {
     }
 
     static NodeGrant grant(ViewAndPlan state, Subject node) {
-        return Objects.requireNonNull(state.view().grant(node)).payload();
+        return Objects.requireNonNull(state.view().nodeGrant(node));
     }
 }

@@ -48,11 +48,11 @@ public record FabricHealth(
             View view,
             List<NodeCheckResult> results,
             List<Problem> rejections) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         var connectors =
                 settings == null
                         ? List.<String>of()
-                        : names(view, settings.payload().connectors().keySet());
+                        : names(view, settings.connectors().keySet());
         var culprits = new FaultyNodeFinder(results, Set.copyOf(connectors));
         var attributed = results.stream().map(culprits::attribute).toList();
         var sites = new OfflineSites(view, statusRegistry.offlineEdges(), attributed);

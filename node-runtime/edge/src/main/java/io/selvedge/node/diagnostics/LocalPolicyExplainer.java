@@ -57,7 +57,7 @@ final class LocalPolicyExplainer {
         resolver =
                 PodByAddressResolver.of(
                         PolicyInputs.of(
-                                state.plan().self(),
+                                state.self(),
                                 state.view(),
                                 policyState.policies(),
                                 policyState.attachments(),
@@ -73,7 +73,7 @@ final class LocalPolicyExplainer {
         var decided =
                 evaluate(
                         request,
-                        state.plan().self(),
+                        state.self(),
                         resolver.end(request.client()),
                         resolver.end(request.server()));
         var mode = policyState.mode();
@@ -200,13 +200,13 @@ final class LocalPolicyExplainer {
     }
 
     private static boolean isNodeAddress(View view, Subject node, IpAddress address) {
-        var grant = view.grant(node);
+        var grant = view.nodeGrant(node);
         var endpoint = view.endpoint(node);
         return address.equals(NODE_DNS)
                 || (endpoint != null && endpoint.payload().addresses().contains(address))
                 || (grant != null
-                        && (grant.payload().fabricAddress().equals(address)
-                                || grant.payload().podCidrs().stream()
+                        && (grant.fabricAddress().equals(address)
+                                || grant.podCidrs().stream()
                                         .anyMatch(cidr -> cidr.gateway().equals(address))));
     }
 

@@ -200,7 +200,7 @@ public record NodeCheckResult(
                         .toList();
         var link = statusRegistry.link();
         var host = statusRegistry.host();
-        var self = state.plan().self();
+        var self = state.self();
         boolean current =
                 host.fullyApplied()
                         && state.plan().equals(host.plan())

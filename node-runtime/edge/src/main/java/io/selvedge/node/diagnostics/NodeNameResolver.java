@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.RemoteClusterTarget;
 import io.selvedge.model.ClusterSetAdmission;
@@ -43,14 +44,13 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
                             .formatted(text));
         }
         var names =
-                state.view().grants().values().stream()
-                        .map(grant -> grant.payload().name())
+                state.view().nodeGrants().map(NodeGrant::name)
                         .toList();
         var similar = DidYouMean.suggestions(text, names);
         var hint = similar.isEmpty() ? "" : "; " + DidYouMean.question(similar);
         throw new QueryException(
                 NOT_FOUND,
-                DiagnosticsService.isCloud(state, state.plan().self())
+                DiagnosticsService.isCloud(state, state.self())
                         ? absenceReason
                                 .apply(text)
                                 .orElse(
@@ -77,8 +77,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
         }
         // The name of a local node may contain dots too, and may be misspelled.
         var dotted =
-                state.view().grants().values().stream()
-                        .map(grant -> grant.payload().name())
+                state.view().nodeGrants().map(NodeGrant::name)
                         .filter(name -> name.contains("."))
                         .toList();
         return DidYouMean.suggestions(text, dotted).isEmpty() && absenceReason.apply(text).isEmpty()
@@ -90,17 +89,17 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
      * Finds a node of this cluster by the name that it has in a Community, {@code CLUSTER.NODE}.
      */
     private static @Nullable Subject findMember(ViewAndPlan state, String text) {
-        var settings = state.view().settings();
-        if (settings == null || !text.startsWith(settings.payload().cluster() + ".")) {
+        var settings = state.view().fabricSettings();
+        if (settings == null || !text.startsWith(settings.cluster() + ".")) {
             return null;
         }
         var name = text.substring(text.indexOf('.') + 1);
         if (!name.equals(ClusterSetAdmission.CLOUD_MEMBER)) {
             return ConnectivityExplainer.find(state.view(), name);
         }
-        return settings.payload().connectors().keySet().stream()
+        return settings.connectors().keySet().stream()
                 .filter(each -> state.view().grant(each) != null)
-                .min(Comparator.comparing(each -> !each.equals(state.plan().self())))
+                .min(Comparator.comparing(each -> !each.equals(state.self())))
                 .orElse(null);
     }
 }

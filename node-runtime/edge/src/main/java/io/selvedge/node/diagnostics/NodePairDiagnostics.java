@@ -88,7 +88,7 @@ record NodePairDiagnostics(
                 List.of(
                         awaitExplanation(state, one, other, forward, deadline),
                         awaitExplanation(state, other, one, reverse, deadline));
-        var self = state.plan().self();
+        var self = state.self();
         // Wait only briefly for the echo if there is no tunnel or if the node that would send it is
         // unresponsive.
         if (reported.stream().anyMatch(PathExplanation::lacksTunnel)
@@ -185,7 +185,7 @@ record NodePairDiagnostics(
     /** Returns the node's own explanation, unless the records already show a failure. */
     private PathExplanation queryRemotePath(
             ViewAndPlan state, Subject node, RemoteClusterTarget target, QueryDeadline deadline) {
-        var self = state.plan().self();
+        var self = state.self();
         if (node.equals(self)) {
             return explainLocally(state, target.text());
         }
@@ -354,7 +354,7 @@ record NodePairDiagnostics(
                                         name(state, to),
                                         List.of(),
                                         name + " has not responded yet"));
-        return reported.problem() != null && isCloud(state, state.plan().self())
+        return reported.problem() != null && isCloud(state, state.self())
                 ? new PathExplanation(
                         name,
                         reported.to(),
@@ -385,7 +385,7 @@ record NodePairDiagnostics(
 
     private CompletionStage<PathExplanation> queryDirection(
             ViewAndPlan state, Subject from, Subject to) {
-        var self = state.plan().self();
+        var self = state.self();
         if (from.equals(self)) {
             return CompletableFuture.completedStage(explainLocally(state, to.toString()));
         }
@@ -429,7 +429,7 @@ record NodePairDiagnostics(
                         statusRegistry.problems().faults(),
                         MonotonicClock.nowMillis());
         var remote =
-                state.view().grant(state.plan().self()) == null
+                state.ownGrant() == null
                         ? null
                         : RemoteClusterTarget.parse(state.view(), to);
         return PathExplanation.of(

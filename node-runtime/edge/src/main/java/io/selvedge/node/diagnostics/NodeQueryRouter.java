@@ -37,7 +37,7 @@ record NodeQueryRouter(
 
     ServiceEndpointsReply serviceLocally(ViewAndPlan state, Endpoints request) {
         return ServiceDiagnostics.local(
-                statusRegistry, state.view(), name(state, state.plan().self()), request.service());
+                statusRegistry, state.view(), name(state, state.self()), request.service());
     }
 
     /** Resolves a name on the local node, or on the node of {@code from}. */
@@ -49,7 +49,7 @@ record NodeQueryRouter(
 
     DnsResolveReply resolveLocally(ViewAndPlan state, Lookup request) {
         return new DnsDiagnostics(statusRegistry, state.view())
-                .resolve(name(state, state.plan().self()), request.name(), request.type());
+                .resolve(name(state, state.self()), request.name(), request.type());
     }
 
     /**
@@ -62,7 +62,7 @@ record NodeQueryRouter(
             PeerRequest request,
             Class<R> type,
             Supplier<R> local) {
-        var self = state.plan().self();
+        var self = state.self();
         var node =
                 from == null
                         ? self

@@ -142,14 +142,14 @@ public final class NodeStatusBuilder {
      */
     private NodeStatus.@Nullable Connectors connectors() {
         var state = statusRegistry.viewAndPlan();
-        var settings = state == null ? null : state.view().settings();
+        var settings = state == null ? null : state.view().fabricSettings();
         if (state == null
                 || settings == null
-                || !settings.payload().hasStandby()
-                || settings.payload().connectors().containsKey(state.plan().self())) {
+                || !settings.hasStandby()
+                || settings.connectors().containsKey(state.self())) {
             return null;
         }
-        var self = state.plan().self();
+        var self = state.self();
         Function<List<Subject>, List<String>> names =
                 nodes ->
                         nodes.stream()

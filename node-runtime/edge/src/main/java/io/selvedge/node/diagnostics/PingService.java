@@ -69,7 +69,7 @@ final class PingService {
     PingReply ping(ViewAndPlan state, String from, String to, int count) {
         var one = nodeResolver.node(state, from);
         var other = nodeResolver.node(state, to);
-        var self = state.plan().self();
+        var self = state.self();
         if (!one.equals(self) && !DiagnosticsService.isCloud(state, self)) {
             throw new QueryException(
                     403,
@@ -92,7 +92,7 @@ final class PingService {
      */
     CompletableFuture<Optional<Boolean>> check(ViewAndPlan state, Subject one, Subject other) {
 
-        var self = state.plan().self();
+        var self = state.self();
         var from = other.equals(self) ? other : one;
         return check(state, from, target(state, from, from.equals(one) ? other : one));
     }
@@ -115,7 +115,7 @@ final class PingService {
     }
 
     private Optional<Boolean> runCheck(ViewAndPlan state, Subject from, IpAddress target) {
-        var self = state.plan().self();
+        var self = state.self();
         if (!from.equals(self) && !DiagnosticsService.isCloud(state, self)) {
             return Optional.empty();
         }
@@ -141,10 +141,10 @@ final class PingService {
 
     /** Sends echo requests from the local node. */
     EchoReply echo(ViewAndPlan state, Echo request) {
-        var own = DiagnosticsService.grant(state, state.plan().self());
+        var own = DiagnosticsService.grant(state, state.self());
         var address = request.to();
         if (ConnectivityExplainer.find(state.view(), address.toString()) == null
-                && !address.isWithin(cloud(state).pods())
+                && !address.isWithin(state.view().cloud().pods())
                 && !address.isWithin(state.view().clusterSet().remoteCidrs())) {
             throw new QueryException(
                     503,
@@ -167,8 +167,8 @@ final class PingService {
 
     /** Returns the address of the host from which to test, or null to test from the probe pod. */
     private static @Nullable IpAddress source(ViewAndPlan state, IpAddress to) {
-        var own = DiagnosticsService.grant(state, state.plan().self());
-        return own.podCidrs().isEmpty() || cloud(state).usesForeignCni(own)
+        var own = DiagnosticsService.grant(state, state.self());
+        return own.podCidrs().isEmpty() || state.view().cloud().usesForeignCni(own)
                 ? Cidr.gatewayFor(to, own.podCidrs()).orElse(own.fabricAddress())
                 : null;
     }
@@ -178,7 +178,7 @@ final class PingService {
      */
     CompletionStage<Optional<PortTester.Result>> test(
             ViewAndPlan state, Subject from, PeerRequest.Connect request) {
-        return from.equals(state.plan().self())
+        return from.equals(state.self())
                 ? CompletableFuture.supplyAsync(
                                 () -> Optional.of(connect(state, request).result()),
                                 work -> Thread.ofVirtual().name("port-test").start(work))
@@ -223,7 +223,7 @@ final class PingService {
 
     private List<Double> sendPings(ViewAndPlan state, Subject from, Echo request) {
         var reply =
-                from.equals(state.plan().self())
+                from.equals(state.self())
                         ? echo(state, request)
                         : remoteNodes.await(state, from, request, EchoReply.class, "");
         return reply.milliseconds();
@@ -236,14 +236,10 @@ final class PingService {
     private static IpAddress target(ViewAndPlan state, Subject from, Subject to) {
         var destination = DiagnosticsService.grant(state, to);
         var sourceCidrs = DiagnosticsService.grant(state, from).podCidrs();
-        return cloud(state).probeAddresses(destination).stream()
+        return state.view().cloud().probeAddresses(destination).stream()
                 .filter(probe -> sourceCidrs.stream().anyMatch(probe::hasFamilyOf))
                 .findFirst()
                 .orElse(destination.fabricAddress());
     }
 
-    private static CloudNetwork cloud(ViewAndPlan state) {
-        var settings = state.view().settings();
-        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
-    }
 }

@@ -194,7 +194,7 @@ record PodConnectionDiagnostics(
     /** Returns the endpoints that a node selects for a Service, or none if it cannot be queried. */
     private List<PortEndpoints> choices(
             ViewAndPlan state, @Nullable Subject node, String service, QueryDeadline deadline) {
-        var self = state.plan().self();
+        var self = state.self();
         if (self.equals(node)) {
             return ServiceDiagnostics.local(
                             statusRegistry, state.view(), name(state, self), service)
@@ -367,7 +367,7 @@ record PodConnectionDiagnostics(
         var request = query.request();
         var expected = query.expected();
         var node = end.node();
-        var self = state.plan().self();
+        var self = state.self();
         var name = node == null ? "a cloud node" : name(state, node);
         PolicyCheckResult result;
         if (locator.usesForeignCni(end)) {
@@ -435,7 +435,7 @@ record PodConnectionDiagnostics(
                     : address.toString();
         }
         if (pod != null) {
-            return ConnectorRanker.forReaching(state.plan().self(), state.view()).stream()
+            return ConnectorRanker.forReaching(state.self(), state.view()).stream()
                     .findFirst()
                     .map(Subject::toString)
                     .orElse(null);

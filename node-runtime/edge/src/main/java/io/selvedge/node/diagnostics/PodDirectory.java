@@ -120,9 +120,9 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
     /** Returns whether the text has the form {@code CLUSTER.NODE} for a known cluster. */
     private boolean isClusterMember(String text) {
         var cluster = text.substring(0, Math.max(0, text.indexOf('.')));
-        var settings = state.view().settings();
+        var settings = state.view().fabricSettings();
         return state.view().clusterSet().clusters().containsKey(cluster)
-                || (settings != null && settings.payload().cluster().equals(cluster));
+                || (settings != null && settings.cluster().equals(cluster));
     }
 
     private Stream<String> services() {
@@ -194,14 +194,14 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
     /** Accepts a node's report only for its own addresses, and not for a pod of another node. */
     private void addReported(
             Map<String, KnownPod> found, Subject node, String id, List<IpAddress> addresses) {
-        var grant = state.view().grant(node);
+        var grant = state.view().nodeGrant(node);
         var known = found.get(id);
         if (grant == null
                 || !id.matches("[-a-z0-9]+/[-.a-z0-9]+")
                 || (known != null && !known.node().equals(name(node)))) {
             return;
         }
-        var cidrs = grant.payload().podCidrs();
+        var cidrs = grant.podCidrs();
         var own =
                 addresses.stream()
                         .filter(address -> address.isWithin(cidrs))
@@ -230,7 +230,7 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
     }
 
     private String name(@Nullable Subject node) {
-        var grant = node == null ? null : state.view().grant(node);
-        return grant == null ? "" : grant.payload().name();
+        var grant = state.view().nodeGrant(node);
+        return grant == null ? "" : grant.name();
     }
 }

@@ -43,11 +43,9 @@ public final class PolicyEnforcementGaps {
         if (policies.isEmpty() || (intent != null && !intent.policies().enabled())) {
             return findings;
         }
-        var settings = view.settings();
-        var cloud = settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+        var cloud = view.cloud();
         var attaching =
-                view.grants().values().stream()
-                        .map(grant -> grant.payload())
+                view.nodeGrants()
                         .filter(grant ->
                                 !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
                         .map(grant -> grant.name())

@@ -76,7 +76,7 @@ public record RemoteClusterReport(
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofNode(state.view(), state.plan().self(), paths)
+                : RemoteClusterStatus.ofNode(state.view(), state.self(), paths)
                         .values()
                         .stream()
                         .map(each -> of(state, each, paths.get(each.name())))
@@ -89,7 +89,7 @@ public record RemoteClusterReport(
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofFabric(state.view(), state.plan().self(), paths)
+                : RemoteClusterStatus.ofFabric(state.view(), state.self(), paths)
                         .values()
                         .stream()
                         .map(each -> of(state, each, paths.get(each.name())))
@@ -157,11 +157,11 @@ public record RemoteClusterReport(
     private static List<EdgePath> edges(
             ViewAndPlan state, String cluster, @Nullable RemoteClusterPath path) {
         var view = state.view();
-        var own = view.grant(state.plan().self());
+        var own = view.nodeGrant(state.self());
         var edges = new ArrayList<EdgePath>();
-        if (own != null && own.payload().isEdge()) {
+        if (own != null && own.isEdge()) {
             for (var each : path == null ? List.<RemoteEdgePath>of() : path.edges()) {
-                edges.add(edge(own.payload().name(), each, each.isDirect()));
+                edges.add(edge(own.name(), each, each.isDirect()));
             }
             return edges;
         }

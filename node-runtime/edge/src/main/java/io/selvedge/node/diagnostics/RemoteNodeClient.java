@@ -46,7 +46,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
             Collection<Subject> all,
             QueryDeadline deadline,
             Function<Subject, CompletionStage<T>> request) {
-        var self = state.plan().self();
+        var self = state.self();
         // An unresponsive node occupies one permit until it times out, and delays no other node.
         var permits = new Semaphore(MAX_CONCURRENT);
         var answers = new LinkedHashMap<Subject, CompletionStage<T>>();

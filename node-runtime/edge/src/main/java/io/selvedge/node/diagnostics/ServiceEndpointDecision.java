@@ -32,11 +32,11 @@ public record ServiceEndpointDecision(
             String why,
             @Nullable Instant since) {
         var pod = endpoint.pod();
-        var grant = pod.node() == null ? null : view.grant(pod.node());
+        var grant = pod.node() == null ? null : view.nodeGrant(pod.node());
         var exporter = endpoint.exporter();
         return new ServiceEndpointDecision(
                 pod.name(),
-                grant == null ? "" : grant.payload().name(),
+                grant == null ? "" : grant.name(),
                 exporter != null && exporter.isRemote() ? exporter.cluster() : "",
                 address.toString(),
                 verdict,

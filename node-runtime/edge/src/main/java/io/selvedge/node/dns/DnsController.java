@@ -161,11 +161,11 @@ public final class DnsController implements AutoCloseable {
                                 false));
             }
         }
-        var grant = view.grant(plan.self());
+        var grant = view.nodeGrant(plan.self());
         if (grant != null && settings.externalPort() != 0) {
             var open =
-                    settings.externalAddresses().isEmpty() && grant.payload().isConnector()
-                            ? gateways(plan, grant.payload())
+                    settings.externalAddresses().isEmpty() && grant.isConnector()
+                            ? gateways(plan, grant)
                             : settings.externalAddresses();
             open.forEach(address ->
                     listeners.add(

@@ -178,9 +178,9 @@ final class CloudToEdgePathCheck implements HostCheck {
         var byFabricAddress = new HashMap<IpAddress, Cidr>();
         for (var pods : edges) {
             var node = view.podCidrOwner(pods);
-            var grant = node == null ? null : view.grant(node);
+            var grant = view.nodeGrant(node);
             if (grant != null) {
-                byFabricAddress.put(grant.payload().fabricAddress(), pods);
+                byFabricAddress.put(grant.fabricAddress(), pods);
             }
         }
         var running = ping(own, byFabricAddress.keySet(), 1);

@@ -483,9 +483,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private PeerHealth evaluate(Plan current, PeerPlan peer, @Nullable PeerPath path) {
         var state = deps.statusRegistry().viewAndPlan();
-        var grant = state == null ? null : state.view().grant(peer.peer());
+        var grant = state == null ? null : state.view().nodeGrant(peer.peer());
         var idle =
-                grant != null && grant.payload().isSpare()
+                grant != null && grant.isSpare()
                         ? evaluator.ofIdleSpare(current, peer, path)
                         : null;
         if (idle != null) {

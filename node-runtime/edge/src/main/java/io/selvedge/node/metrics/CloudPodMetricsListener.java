@@ -80,15 +80,15 @@ final class CloudPodMetricsListener implements Runnable {
     }
 
     private static boolean isCloudPod(View view, IpAddress client) {
-        var settings = view.settings();
+        var settings = view.fabricSettings();
         if (settings == null) {
             return false;
         }
         var connectorPods =
-                settings.payload().connectors().keySet().stream()
+                settings.connectors().keySet().stream()
                         .flatMap(node -> Stream.ofNullable(view.grant(node)))
                         .flatMap(grant -> grant.payload().podCidrs().stream());
-        return Stream.concat(settings.payload().cloud().pods().stream(), connectorPods)
+        return Stream.concat(settings.cloud().pods().stream(), connectorPods)
                 .anyMatch(cidr -> cidr.contains(client));
     }
 }

@@ -140,8 +140,7 @@ public record NodeMetrics(
             return;
         }
         var edges =
-                state.view().grants().values().stream()
-                        .map(each -> each.payload())
+                state.view().nodeGrants()
                         .filter(NodeGrant::isEdge)
                         .collect(
                                 Collectors.partitioningBy(
@@ -257,8 +256,8 @@ public record NodeMetrics(
 
     private boolean runsAuthority() {
         var state = statusRegistry.viewAndPlan();
-        var own = state == null ? null : state.view().grant(state.plan().self());
-        return own != null && own.payload().hasAuthority();
+        var own = state == null ? null : state.ownGrant();
+        return own != null && own.hasAuthority();
     }
 
     private void gossip(PrometheusWriter text) {

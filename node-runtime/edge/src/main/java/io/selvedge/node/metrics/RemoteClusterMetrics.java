@@ -24,7 +24,7 @@ final class RemoteClusterMetrics {
                         ? List.<RemoteClusterStatus>of()
                         : RemoteClusterStatus.ofNode(
                                         state.view(),
-                                        state.plan().self(),
+                                        state.self(),
                                         statusRegistry.clusters().paths())
                                 .values();
         var joined = all.stream().filter(each -> each.route() != null).toList();
@@ -73,14 +73,14 @@ final class RemoteClusterMetrics {
             joined.forEach(each -> text.add(imports.count(each.name()), each.name()));
         }
         text.family(Metric.CLUSTER_EXPORTED_SERVICES);
-        var own = inputs == null ? null : inputs.view().grant(inputs.plan().self());
+        var own = inputs == null ? null : inputs.view().nodeGrant(inputs.plan().self());
         if (inputs != null
                 && own != null
-                && own.payload().isConnector()
+                && own.isConnector()
                 && inputs.view().clusterSet().isMember()) {
             text.add(
                     inputs.exports()
-                            .of(inputs.view().clusterSet().self(), own.payload().name())
+                            .of(inputs.view().clusterSet().self(), own.name())
                             .names()
                             .distinct()
                             .count());

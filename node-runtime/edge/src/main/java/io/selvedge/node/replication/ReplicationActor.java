@@ -675,18 +675,18 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
 
     private void publishStatus() {
         var records = replica.records();
-        var grant = replica.view().grant(self);
+        var grant = replica.view().nodeGrant(self);
         boolean endpoint = replica.view().endpoint(self) != null;
         // The only node of a fabric has no neighbour that could confirm its records.
         boolean alone =
                 grant != null
-                        && grant.payload().roles().contains(Role.CLOUD)
+                        && grant.roles().contains(Role.CLOUD)
                         && replica.view().grants().size() == 1;
         statusRegistry.publish(
                 new StatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
         statusRegistry.publish(
                 new StatusRegistry.ReplicationStatus(
-                        grant == null ? null : grant.payload(),
+                        grant,
                         records.digests(),
                         endpoint && (alone || replica.isInSync()),
                         isCloudReachable(clock.instant()),

@@ -145,11 +145,11 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
      * null for the local node, which has no quota.
      */
     private @Nullable JournalQuota quota(View currentView, Subject node) {
-        var grant = currentView.grant(node);
-        if (grant == null || !grant.payload().isConnectorOrAuthority()) {
+        var grant = currentView.nodeGrant(node);
+        if (grant == null || !grant.isConnectorOrAuthority()) {
             return quotas.of(node);
         }
-        return grant.payload().recordKey().equals(signer.key())
+        return grant.recordKey().equals(signer.key())
                 ? null
                 : quotas.ofCloudNode(node, currentView.grants().size());
     }

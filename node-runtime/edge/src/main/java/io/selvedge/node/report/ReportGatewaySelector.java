@@ -37,9 +37,9 @@ final class ReportGatewaySelector {
 
     /** Returns the fabric address of the selected gateway, or null if none is reachable. */
     @Nullable IpAddress choose(View view, int timeouts) {
-        var own = view.grant(self);
-        if (own != null && acceptsReports(own.payload())) {
-            return own.payload().fabricAddress();
+        var own = view.nodeGrant(self);
+        if (own != null && acceptsReports(own)) {
+            return own.fabricAddress();
         }
         if (timeouts > this.timeouts && timeouts % MAX_TIMEOUTS == 0) {
             index++;
@@ -81,9 +81,9 @@ final class ReportGatewaySelector {
      */
     static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
         var node = view.nodeAt(address);
-        var grant = node == null ? null : view.grant(node);
+        var grant = view.nodeGrant(node);
         return grant != null
-                && acceptsReports(grant.payload())
-                && grant.payload().recordKey().equals(key);
+                && acceptsReports(grant)
+                && grant.recordKey().equals(key);
     }
 }

@@ -28,8 +28,8 @@ final class ReportRateLimiter {
      * if so.
      */
     boolean take(View view, Subject from, int bytes, Instant now) {
-        var grant = view.grant(from);
-        var rates = grant == null || grant.payload().isEdge() ? edgeLimiter : cloudLimiter;
+        var grant = view.nodeGrant(from);
+        var rates = grant == null || grant.isEdge() ? edgeLimiter : cloudLimiter;
         return rates.tryTake(from, SignedDatagram.cost(bytes), now);
     }
 }

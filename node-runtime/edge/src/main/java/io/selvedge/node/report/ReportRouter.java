@@ -132,12 +132,12 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private boolean isAdmitted(Sender sender) {
         var currentView = view.get();
         var node = currentView == null ? null : currentView.nodeAt(sender.address());
-        var grant = currentView == null || node == null ? null : currentView.grant(node);
+        var grant = currentView == null || node == null ? null : currentView.nodeGrant(node);
         return currentView != null
                 && node != null
                 && grant != null
-                && grant.payload().recordKey().equals(sender.key())
-                && isWithinRate(currentView, node, grant.payload())
+                && grant.recordKey().equals(sender.key())
+                && isWithinRate(currentView, node, grant)
                 && rates.take(currentView, node, sender.bytes(), monotonicClock.instant());
     }
 
@@ -163,8 +163,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
      * each report.
      */
     private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
-        var own = currentView.grant(self);
-        return (own != null && ReportGatewaySelector.acceptsReports(own.payload()))
+        var own = currentView.nodeGrant(self);
+        return (own != null && ReportGatewaySelector.acceptsReports(own))
                 ? node.equals(self)
                 : ReportGatewaySelector.acceptsReports(grant);
     }

@@ -160,8 +160,8 @@ public final class ServiceController {
      */
     public boolean isOffline() {
         var now = desired;
-        var own = now == null ? null : now.view().grant(now.plan().self());
-        if (now == null || own == null || own.payload().isConnector()) {
+        var own = now == null ? null : now.view().nodeGrant(now.plan().self());
+        if (now == null || own == null || own.isConnector()) {
             return false;
         }
         var known =
@@ -371,8 +371,8 @@ public final class ServiceController {
             return started + WARM_UP_MILLIS;
         }
         var distances = new TreeMap<Subject, Integer>();
-        var own = now.view().grant(now.plan().self());
-        boolean inCommunity = own == null || !own.payload().communities().isEmpty();
+        var own = now.view().nodeGrant(now.plan().self());
+        boolean inCommunity = own == null || !own.communities().isEmpty();
         for (var peer : inCommunity ? now.plan().peers().values() : List.<PeerPlan>of()) {
             var probed = now.peers().get(peer.peer());
             if (peer.kind() == PeerPlan.PeeringReason.COMMUNITY

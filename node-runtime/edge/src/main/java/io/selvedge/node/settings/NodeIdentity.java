@@ -56,7 +56,7 @@ public record NodeIdentity(
         var decoded = SignedRecordFilters.decoded(records);
         var view = View.of(decoded, root);
         var self = view.writerOf(keys.recordKey());
-        var grant = self == null ? null : view.grant(self);
+        var grant = view.nodeGrant(self);
         if (self == null || grant == null) {
             throw new IllegalArgumentException(
                     enrollment
@@ -66,7 +66,7 @@ public record NodeIdentity(
         }
         return new NodeIdentity(
                 self,
-                grant.payload(),
+                grant,
                 root,
                 new RecordSigner(keys.privateKey(), keys.recordKey()),
                 enrollment.resolve("ike.key"),

@@ -29,9 +29,9 @@ public record Capacity(int nodes, int maxNodes, int tunnels, int maxTunnels) {
     /** Returns the current load, or null on an edge. */
     public static @Nullable Capacity of(StatusRegistry status) {
         var state = status.viewAndPlan();
-        var own = state == null ? null : state.view().grant(state.plan().self());
-        var settings = state == null ? null : state.view().settings();
-        if (state == null || own == null || settings == null || own.payload().isEdge()) {
+        var own = state == null ? null : state.ownGrant();
+        var settings = state == null ? null : state.view().fabricSettings();
+        if (state == null || own == null || settings == null || own.isEdge()) {
             return null;
         }
         return new Capacity(
@@ -42,7 +42,7 @@ public record Capacity(int nodes, int maxNodes, int tunnels, int maxTunnels) {
                                 .filter(path -> path.state() == PeerPath.State.UP)
                                 .count(),
                 TUNNELS_PER_DAEMON
-                        * (settings.payload().ports().workers()
+                        * (settings.ports().workers()
                                 ? IkeWorkerDaemon.DEVICES.size()
                                 : 1));
     }

@@ -176,8 +176,8 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
 
     private static boolean isConnector(StatusRegistry status) {
         var state = status.viewAndPlan();
-        var grant = state == null ? null : state.view().grant(state.plan().self());
-        return grant != null && grant.payload().isConnector();
+        var grant = state == null ? null : state.ownGrant();
+        return grant != null && grant.isConnector();
     }
 
     /** Returns the first problems as one short line, for conditions and the audit log. */

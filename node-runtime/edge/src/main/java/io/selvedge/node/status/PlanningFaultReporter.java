@@ -65,10 +65,10 @@ public record PlanningFaultReporter(ActiveProblems problems) {
      * support, and clears the fault otherwise.
      */
     public void checkAddress(View view, Plan plan) {
-        var own = view.grant(plan.self());
+        var own = view.nodeGrant(plan.self());
         if (own != null
                 && view.settings() != null
-                && own.payload().fabricAddress().isV6()
+                && own.fabricAddress().isV6()
                 && plan.ownAddress() == null) {
             problems.set(
                     "address",

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.model.Subject;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -143,14 +144,23 @@ public final class StatusRegistry {
      * desired host state) that was computed from that view.
      */
     public record ViewAndPlan(View view, Plan plan) {
+        public Subject self() {
+            return plan.self();
+        }
+
+        /** Returns the grant of this node, or null if the view has none. */
+        public @Nullable NodeGrant ownGrant() {
+            return view.nodeGrant(plan.self());
+        }
+
         /**
          * Returns the name of the node whose pods use a prefix. If no single node is known to own
          * the prefix, returns the prefix as text.
          */
         public String owner(Cidr prefix) {
             var node = view.podCidrOwner(prefix);
-            var grant = node == null ? null : view.grant(node);
-            return grant == null ? prefix.toString() : grant.payload().name();
+            var grant = view.nodeGrant(node);
+            return grant == null ? prefix.toString() : grant.name();
         }
     }
 
@@ -289,7 +299,7 @@ public final class StatusRegistry {
 
     public void setPodAddresses(long used, long free) {
         podAddresses =
-                Immutable.sortedMap(Map.of("used", used, "free", free));
+                Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("used", used, "free", free)));
     }
 
     /** Returns the use of the heap, or null before the first measurement. */
@@ -312,10 +322,10 @@ public final class StatusRegistry {
         if (now == null || node == null) {
             return null;
         }
-        var own = now.view().grant(now.plan().self());
-        var grant = now.view().grant(node);
-        return (own != null && own.payload().isConnectorOrAuthority() && grant != null)
-                ? GossipRateLimitTier.of(grant.payload())
+        var own = now.view().nodeGrant(now.plan().self());
+        var grant = now.view().nodeGrant(node);
+        return (own != null && own.isConnectorOrAuthority() && grant != null)
+                ? GossipRateLimitTier.of(grant)
                 : null;
     }
 

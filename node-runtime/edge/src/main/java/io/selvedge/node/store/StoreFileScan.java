@@ -12,7 +12,6 @@ import java.util.List;
  * @param corruptBytes the number of bytes before that offset that belong to no valid frame
  */
 record StoreFileScan(List<LocatedFrame> valid, int end, int corruptBytes) {
-    static final StoreFileScan EMPTY = new StoreFileScan(List.of(), 0, 0);
 
     StoreFileScan {
         valid = List.copyOf(valid);

@@ -99,7 +99,7 @@ final class StoreWorkload {
         var steps = new ArrayList<IndexedRecordSet>();
         steps.add(possible.getFirst());
         for (var record : records) {
-            var next = steps.getLast().copy();
+            var next = new IndexedRecordSet(steps.getLast().records());
             next.merge(record);
             steps.add(next);
         }
@@ -117,7 +117,7 @@ final class StoreWorkload {
         var steps = new ArrayList<IndexedRecordSet>();
         steps.add(possible.getFirst());
         for (var record : records) {
-            var next = steps.getLast().copy();
+            var next = new IndexedRecordSet(steps.getLast().records());
             next.remove(record);
             steps.add(next);
         }
