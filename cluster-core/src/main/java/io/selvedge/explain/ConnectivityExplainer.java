@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.model.Texts;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.PathHealth;
@@ -25,7 +25,6 @@ import io.selvedge.plan.PlanReason;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -388,7 +387,6 @@ public final class ConnectivityExplainer {
         var planned = Objects.requireNonNull(peer);
         return nextHop().equals(planned) ? null : planned.alternates().endToEnd();
     }
-
 
     private String routes() {
         var by = context.plan().cloud().connectorAddresses();

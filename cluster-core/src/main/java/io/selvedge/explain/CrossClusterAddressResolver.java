@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,8 +49,7 @@ public final class CrossClusterAddressResolver {
                                 set.remoteCidrs(),
                                 own.admission().podCidrs(),
                                 own.admission().reservedCidrs())
-                        .anyMatch(
-                                cidrs -> address.isWithin(cidrs))) {
+                        .anyMatch(cidrs -> address.isWithin(cidrs))) {
             return address;
         }
         rejectOwnExposed(set, address);

@@ -9,7 +9,6 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.plan.policy.PolicyDecision;
 import java.util.List;
-import java.util.Locale;
 
 /** Describes the decisions of network policies to users. */
 public final class PolicyDecisionText {

@@ -33,9 +33,7 @@ public record RemoteClusterTarget(
         var set = view.clusterSet();
         var address = ConnectivityExplainer.address(text);
         if (address != null) {
-            return address.isWithin(set.remoteCidrs())
-                    ? at(set, text, address)
-                    : null;
+            return address.isWithin(set.remoteCidrs()) ? at(set, text, address) : null;
         }
         var parts = text.split("\\.", 2);
         if (!text.matches("(?=.*[a-z])[-a-z0-9]{1,63}\\.[-.a-z0-9]{1,253}")
@@ -59,8 +57,7 @@ public record RemoteClusterTarget(
                         profile == null
                                 ? null
                                 : profile.members().entrySet().stream()
-                                        .filter(each ->
-                                                address.isWithin(each.getValue()))
+                                        .filter(each -> address.isWithin(each.getValue()))
                                         .map(each -> each.getKey())
                                         .findFirst()
                                         .orElse(null);

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**

@@ -4,7 +4,6 @@ package io.selvedge.model;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.SortedMap;

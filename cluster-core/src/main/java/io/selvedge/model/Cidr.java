@@ -143,10 +143,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, InIp
 
     /** Returns the gateway of the first prefix that has the same IP family as the address. */
     public static Optional<IpAddress> gatewayFor(IpAddress address, Collection<Cidr> prefixes) {
-        return prefixes.stream()
-                .filter(address::hasFamilyOf)
-                .map(Cidr::gateway)
-                .findFirst();
+        return prefixes.stream().filter(address::hasFamilyOf).map(Cidr::gateway).findFirst();
     }
 
     /**

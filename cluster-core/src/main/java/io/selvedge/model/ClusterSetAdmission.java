@@ -2,11 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * States which cluster set this cluster belongs to. The cluster's own authority publishes it in the

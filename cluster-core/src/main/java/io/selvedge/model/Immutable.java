@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.model;
-import java.util.function.UnaryOperator;
-import java.util.TreeMap;
+
 import java.util.Collections;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /** Creates unmodifiable sorted copies, as {@link java.util.List#copyOf} does for lists. */
 public final class Immutable {
@@ -23,7 +24,8 @@ public final class Immutable {
     }
 
     /** Returns a copy that also has a copy of each value. */
-    public static <K, V> SortedMap<K, V> sortedMap(SortedMap<K, V> entries, UnaryOperator<V> copyValue) {
+    public static <K, V> SortedMap<K, V> sortedMap(
+            SortedMap<K, V> entries, UnaryOperator<V> copyValue) {
         var copy = new TreeMap<K, V>();
         entries.forEach((key, value) -> copy.put(key, copyValue.apply(value)));
         return Collections.unmodifiableSortedMap(copy);

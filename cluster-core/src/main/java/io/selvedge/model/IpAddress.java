@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collection;
-import java.net.InetSocketAddress;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.regex.Pattern;
 

@@ -2,13 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -366,5 +363,4 @@ public sealed interface Payload
             return RecordType.ROSTER;
         }
     }
-
 }

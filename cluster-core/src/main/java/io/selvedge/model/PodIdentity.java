@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

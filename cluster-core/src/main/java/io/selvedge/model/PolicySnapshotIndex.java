@@ -3,9 +3,7 @@
 package io.selvedge.model;
 
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The record that defines a policy snapshot. A node uses the snapshot only when it has every listed

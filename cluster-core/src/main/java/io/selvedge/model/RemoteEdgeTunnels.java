@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * A record in which an edge lists the edges of other clusters that it reaches through direct

@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -320,13 +319,8 @@ public record ServiceSpec(
             forNodes = List.copyOf(forNodes);
             forZones = List.copyOf(forZones);
             targets =
-                    targets.isEmpty()
-                            ? Collections.emptySortedMap()
-                            : Immutable.sortedMap(targets);
-            flags =
-                    flags.isEmpty()
-                            ? Collections.emptySortedSet()
-                            : Immutable.sortedSet(flags);
+                    targets.isEmpty() ? Collections.emptySortedMap() : Immutable.sortedMap(targets);
+            flags = flags.isEmpty() ? Collections.emptySortedSet() : Immutable.sortedSet(flags);
         }
 
         public boolean has(EndpointFlag flag) {

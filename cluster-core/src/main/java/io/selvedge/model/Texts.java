@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.model;
-import java.util.stream.Collectors;
-import java.util.List;
+
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Formats values for messages. */
 public final class Texts {
@@ -21,7 +22,8 @@ public final class Texts {
     }
 
     /** Joins one text for each value. */
-    public static <T> String join(String separator, Collection<T> values, Function<? super T, String> text) {
+    public static <T> String join(
+            String separator, Collection<T> values, Function<? super T, String> text) {
         return values.stream().map(text).collect(Collectors.joining(separator));
     }
 
@@ -38,7 +40,9 @@ public final class Texts {
 
     /** Returns a duration in seconds, minutes or hours, such as {@code 5 min}. */
     public static String age(long seconds) {
-        return seconds < 120 ? seconds + " s" : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+        return seconds < 120
+                ? seconds + " s"
+                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 
     /** Returns the message of an exception, or its type if it has no message. */

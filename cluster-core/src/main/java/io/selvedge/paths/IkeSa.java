@@ -2,16 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IkeWorkerDaemon;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -240,8 +238,7 @@ public record IkeSa(
          * prefix {@code to}.
          */
         boolean covers(IpAddress source, Cidr to) {
-            return source.isWithin(local)
-                    && to.isWithin(remote);
+            return source.isWithin(local) && to.isWithin(remote);
         }
     }
 }

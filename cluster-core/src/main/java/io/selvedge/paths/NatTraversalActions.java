@@ -4,11 +4,9 @@ package io.selvedge.paths;
 
 import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The NAT traversal and TCP fallback work that a node must do outside its tunnels so that the

@@ -8,12 +8,10 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PlannedResource;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The result of one {@code PathSelector} step. The caller applies the routes first and then

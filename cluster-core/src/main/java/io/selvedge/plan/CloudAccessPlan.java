@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,7 +43,6 @@ public record CloudAccessPlan(
         gateways = List.copyOf(gateways);
         connectorAddresses = List.copyOf(connectorAddresses);
         connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
-        connectorsByRemotePrefix =
-                Immutable.sortedMap(connectorsByRemotePrefix);
+        connectorsByRemotePrefix = Immutable.sortedMap(connectorsByRemotePrefix);
     }
 }

@@ -160,9 +160,7 @@ final class CloudAccessPlanner {
     /** Returns the grant of an edge that allows traffic with the cloud, or else null. */
     private static @Nullable NodeGrant openEdge(View view, Subject node) {
         var grant = view.nodeGrant(node);
-        return grant != null && grant.isEdge() && !grant.access().denied()
-                ? grant
-                : null;
+        return grant != null && grant.isEdge() && !grant.access().denied() ? grant : null;
     }
 
     private Set<Cidr> openPods(View view, Subject node) {

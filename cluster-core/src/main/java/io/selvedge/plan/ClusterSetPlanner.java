@@ -62,8 +62,7 @@ final class ClusterSetPlanner {
         }
         var routes = new TreeMap<Subject, RemoteClusterRoutes>();
         if (!plan.cloud().connectorAddresses().isEmpty()) {
-            settings
-                    .connectors()
+            settings.connectors()
                     .keySet()
                     .forEach(connector -> routes.put(connector, view.clusterRoutes(connector)));
         }

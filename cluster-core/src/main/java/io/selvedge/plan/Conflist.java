@@ -2,13 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.Texts;
-import io.selvedge.model.Cidr;
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * The CNI network configuration list of a node (CNI specification 0.4.0). It chains the bridge

@@ -44,14 +44,11 @@ public final class ConnectorRanker {
         var own = view.nodeGrant(node);
         var region = own == null ? "" : own.region();
         var ranks = new HashMap<Subject, Integer>();
-        for (var each :
-                settings == null ? Set.<Subject>of() : settings.connectors().keySet()) {
+        for (var each : settings == null ? Set.<Subject>of() : settings.connectors().keySet()) {
             var grant = view.nodeGrant(each);
             if (grant != null && grant.isConnector()) {
                 boolean near = region.isEmpty() || region.equals(grant.region());
-                ranks.put(
-                        each,
-                        (grant.roles().contains(Role.DRAINING) ? 2 : 0) + (near ? 0 : 1));
+                ranks.put(each, (grant.roles().contains(Role.DRAINING) ? 2 : 0) + (near ? 0 : 1));
             }
         }
         return preferred(node, ranks.keySet()).stream()

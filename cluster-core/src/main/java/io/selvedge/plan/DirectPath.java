@@ -2,15 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.PeerPlan.PathType;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**

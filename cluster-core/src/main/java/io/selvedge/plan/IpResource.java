@@ -12,15 +12,12 @@ import static io.selvedge.plan.HostNetworkSettings.RELAY_TABLE;
 import static io.selvedge.plan.HostNetworkSettings.UNREACHABLE_METRIC;
 import static io.selvedge.plan.HostNetworkSettings.UPLINK_METRIC;
 
-import io.selvedge.model.Texts;
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
-import java.util.Collections;
+import io.selvedge.model.Texts;
 import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -487,7 +484,6 @@ public sealed interface IpResource extends HostResource {
             return "probe on " + bridge + " pods " + Texts.join(",", podCidrs);
         }
     }
-
 
     /**
      * Enables packet forwarding on a network device, even if replies arrive on a different device.

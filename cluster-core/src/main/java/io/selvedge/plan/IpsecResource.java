@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;

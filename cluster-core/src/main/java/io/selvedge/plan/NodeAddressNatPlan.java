@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;

@@ -2,12 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import java.util.Collections;
+import io.selvedge.model.Immutable;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**

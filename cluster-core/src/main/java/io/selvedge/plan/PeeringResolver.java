@@ -89,9 +89,7 @@ final class PeeringResolver {
 
     private boolean isConnector(Subject node) {
         var grant = view.nodeGrant(node);
-        return grant != null
-                && grant.isConnector()
-                && settings.connectors().containsKey(node);
+        return grant != null && grant.isConnector() && settings.connectors().containsKey(node);
     }
 
     /**

@@ -2,15 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
@@ -161,7 +160,6 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
                                         .map(FilterResource.AllowedCidrPair::destination),
                                 plan.resources(FilterResource.CommunityCidr.class).stream()
                                         .map(FilterResource.CommunityCidr::cidr))
-                        .anyMatch(to ->
-                                to.overlaps(prefix) && to.overlapsAny(remote));
+                        .anyMatch(to -> to.overlaps(prefix) && to.overlapsAny(remote));
     }
 }

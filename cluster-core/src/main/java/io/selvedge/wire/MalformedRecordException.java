@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.wire;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 
 /** Thrown when received bytes are not a valid record or message. Identifies the invalid field. */

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.model.Texts;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.ActiveConnectors;
@@ -34,6 +33,7 @@ import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.wire.proto.ActiveConnectorsProto;
 import io.selvedge.wire.proto.ApiServerProto;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
@@ -384,8 +384,7 @@ final class PayloadCodec {
 
     private static ActiveConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
         return ActiveConnectorsProto.newBuilder()
-                .addAllConnectors(
-                        Texts.of(activeConnectors.connectors()))
+                .addAllConnectors(Texts.of(activeConnectors.connectors()))
                 .build();
     }
 

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RemoteEdgeTunnels;
-import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.wire.proto.ExportedEdgeProto;
 import io.selvedge.wire.proto.RemoteEdgeTunnelsProto;
 
@@ -52,9 +51,7 @@ final class RemoteEdgeCodec {
     }
 
     static RemoteEdgeTunnelsProto tunnels(RemoteEdgeTunnels tunnels) {
-        return RemoteEdgeTunnelsProto.newBuilder()
-                .addAllDirect(Texts.of(tunnels.direct()))
-                .build();
+        return RemoteEdgeTunnelsProto.newBuilder().addAllDirect(Texts.of(tunnels.direct())).build();
     }
 
     static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {

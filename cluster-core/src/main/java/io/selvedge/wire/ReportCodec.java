@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.model.Texts;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.CauseProto;
 import io.selvedge.wire.proto.DriftRepairedProto;

@@ -168,14 +168,15 @@ public record AllocationTable(
      * @param first the lowest host number to allocate within the fabric CIDR
      */
     public @Nullable IpAddress nextAddress(long first) {
-        long next = addressOwners.isEmpty() ? first : Math.max(first, fabricCidr.index(addressOwners.lastKey()) + 1);
+        long next =
+                addressOwners.isEmpty()
+                        ? first
+                        : Math.max(first, fabricCidr.index(addressOwners.lastKey()) + 1);
         // The last address of a prefix is the broadcast address.
         return next < fabricCidr.blocks(fabricCidr.base().bits()) - 1
                 ? fabricCidr.address(next)
                 : null;
     }
-
-    
 
     /**
      * Returns the next free pod CIDR of a pool, or null if the pool is exhausted. The result

@@ -2,12 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.allocation;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The fabric address and pod CIDRs that the Fabric entity has allocated exclusively to one node.

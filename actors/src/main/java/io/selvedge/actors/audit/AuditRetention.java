@@ -21,7 +21,6 @@ import java.util.Map;
 public record AuditRetention(Duration period) {
     public static final String FIELD = "selvedge.node.authority.audit-retention";
 
-
     /** The event class of each entity kind that has events that expire. */
     static final Map<EntityKind, Class<?>> EVENT_CLASSES =
             Map.of(

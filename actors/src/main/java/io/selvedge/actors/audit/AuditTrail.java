@@ -90,7 +90,6 @@ public interface AuditTrail {
                                 .formatted(MAX_LIMIT, limit));
             }
         }
-
     }
 
     /**

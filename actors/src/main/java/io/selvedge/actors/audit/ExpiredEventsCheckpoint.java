@@ -2,10 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Immutable;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

@@ -4,11 +4,10 @@ package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.model.Intent.FabricIntent;
-import java.util.Collection;
+import io.selvedge.model.Texts;
 import java.util.List;
 
 /** Converts the events of the Fabric entity to audit events. */
@@ -65,5 +64,4 @@ final class FabricEventMapper {
                 Texts.of(fabric.serviceCidrs()),
                 List.copyOf(fabric.connectors().keySet()));
     }
-
 }

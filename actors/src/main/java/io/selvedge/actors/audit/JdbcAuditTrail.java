@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -10,6 +9,7 @@ import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.Sql;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.ReportCause;
+import io.selvedge.model.Texts;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -21,7 +21,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -152,11 +151,11 @@ public final class JdbcAuditTrail implements AuditTrail {
                         + " AND part = ? AND fact IS NOT NULL ORDER BY begins";
         var names = new LinkedHashMap<String, String>();
         var part = NodeEventMapper.DECLARATION_PART;
-for (var dated : query(sql, JdbcAuditTrail::datedFact, part)) {
-if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
-                    names.putLast(dated.entity().id(), node.name());
-                }
-}
+        for (var dated : query(sql, JdbcAuditTrail::datedFact, part)) {
+            if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
+                names.putLast(dated.entity().id(), node.name());
+            }
+        }
         return names;
     }
 
@@ -171,7 +170,7 @@ if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
     @Override
     public @Nullable Instant firstEventTime() {
         long millis = query("SELECT MIN(happened) FROM history", row -> row.getLong(1)).getFirst();
-return millis == 0 ? null : Instant.ofEpochMilli(millis);
+        return millis == 0 ? null : Instant.ofEpochMilli(millis);
     }
 
     /**
@@ -324,13 +323,13 @@ return millis == 0 ? null : Instant.ofEpochMilli(millis);
         var builder = new FabricStatusBuilder();
         var recorded = new HashMap<String, Map<String, Instant>>();
         for (var dated : query(sql, JdbcAuditTrail::datedFact, connectors.toArray())) {
-if (dated.fact() instanceof AuditFact.Offline(var node)) {
-                    recorded.computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
-                            .put(node, dated.since());
-                } else {
-                    builder.add(dated);
-                }
-}
+            if (dated.fact() instanceof AuditFact.Offline(var node)) {
+                recorded.computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
+                        .put(node, dated.since());
+            } else {
+                builder.add(dated);
+            }
+        }
         return new SiteOutages(builder.at(now, Map::of), recorded);
     }
 

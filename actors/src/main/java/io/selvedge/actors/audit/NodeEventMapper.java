@@ -4,7 +4,6 @@ package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditEventMapper.ReporterAndTimestamps;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
@@ -12,6 +11,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

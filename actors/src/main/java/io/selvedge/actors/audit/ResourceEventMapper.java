@@ -4,7 +4,6 @@ package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -15,6 +14,7 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NodeSelection;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the events of Community, service and membership entities to audit events. */

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.model.EnumNames;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.util.Locale;
+import io.selvedge.model.EnumNames;
 
 /**
  * The state of a tunnel in the audit log, ordered from worst to best. If the two nodes of a tunnel

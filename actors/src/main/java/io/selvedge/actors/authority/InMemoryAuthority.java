@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
@@ -14,17 +13,13 @@ import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
-import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.publication.RecordOwnerResolver;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.report.ReportAck;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -90,7 +85,6 @@ public final class InMemoryAuthority {
                 .filter(read -> !read.intentVersion().equals(IntentVersion.NONE));
     }
 
-
     private EntityId fabricEntityId() {
         return new EntityId(EntityKind.FABRIC, cluster);
     }
@@ -153,8 +147,6 @@ public final class InMemoryAuthority {
         problems.clear();
         return drained;
     }
-
-    
 
     /**
      * Resets every entity to the given event history, as when a backup is restored. Undelivered

@@ -51,7 +51,6 @@ public final class IntentCommandRouter {
     private final int chunkSize;
     private final IntentCommandRouterCache cache;
 
-
     /**
      * Creates a router that reuses the digest and service specs that were computed for the previous
      * desired state (intent).
@@ -169,7 +168,6 @@ public final class IntentCommandRouter {
         }
         return new RoutedCommands(outgoing, List.of());
     }
-
 
     /**
      * Returns the commands for the node, Community and service entities, except for commands that

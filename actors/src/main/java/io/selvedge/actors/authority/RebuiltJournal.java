@@ -66,10 +66,7 @@ public record RebuiltJournal(
         var host =
                 new InMemoryAuthority(
                         cluster, new FailingSigner(authority), new SplittableRandom(0));
-        var own =
-                newest.stream()
-                        .filter(record -> record.writer().equals(authority))
-                        .toList();
+        var own = newest.stream().filter(record -> record.writer().equals(authority)).toList();
         IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own)
                 .forEach(host::send);
         host.settle();

@@ -5,9 +5,7 @@ package io.selvedge.actors.backup;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**

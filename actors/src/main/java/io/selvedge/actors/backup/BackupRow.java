@@ -2,11 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.backup;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
-import java.util.Collections;
+import io.selvedge.model.Immutable;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**

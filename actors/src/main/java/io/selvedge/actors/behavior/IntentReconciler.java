@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.IntentCommandRouter;
@@ -20,6 +19,7 @@ import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
@@ -31,7 +31,6 @@ import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

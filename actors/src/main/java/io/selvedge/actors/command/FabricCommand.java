@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.entity.EntityCommand;
@@ -11,15 +10,13 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**

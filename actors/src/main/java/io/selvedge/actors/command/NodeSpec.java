@@ -2,15 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.model.Immutable;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,19 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /** A journaled event of the Fabric entity. Class and field names are stored in the journal. */
 public sealed interface FabricEvent {

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Texts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;

@@ -21,7 +21,6 @@ import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -213,5 +212,4 @@ final class IntentApplier {
         return Sha256.of(
                 Bytes.of((command.randomBytes().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
     }
-
 }

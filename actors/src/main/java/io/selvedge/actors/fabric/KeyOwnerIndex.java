@@ -2,17 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Initialized;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
-import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known

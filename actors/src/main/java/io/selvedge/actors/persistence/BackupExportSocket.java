@@ -43,8 +43,10 @@ final class BackupExportSocket {
         try {
             return LineServer.open(path(file), (header, out) -> serveBackup(reads, header, out));
         } catch (IOException | UnsupportedOperationException failed) {
-            LOG.warn("failed to open the journal's export socket; backups are not possible"
-                                    + " while this node is running", failed);
+            LOG.warn(
+                    "failed to open the journal's export socket; backups are not possible"
+                            + " while this node is running",
+                    failed);
             return null;
         }
     }

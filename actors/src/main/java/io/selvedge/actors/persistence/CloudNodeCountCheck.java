@@ -3,9 +3,7 @@
 package io.selvedge.actors.persistence;
 
 import io.selvedge.model.Immutable;
-import java.util.Collections;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * Checks that the number of cloud nodes is valid for the journal: either one node runs the

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.policy;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.model.Bytes;
-import java.util.Collections;
+import io.selvedge.model.Immutable;
 import java.util.SortedMap;
 import java.util.TreeMap;
 

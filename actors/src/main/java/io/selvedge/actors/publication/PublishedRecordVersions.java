@@ -125,10 +125,7 @@ public record PublishedRecordVersions(
         var roster = new Subject(record.subject().cluster(), RecordBatchBuilder.ROSTER);
         return !(payload(RecordType.ROSTER, roster) instanceof Roster current)
                 || record.header().publication() > current.publication()
-                || current.live()
-                        .contains(
-                                LiveRecordRosters.hash(
-                                        record.type(), record.subject()));
+                || current.live().contains(LiveRecordRosters.hash(record.type(), record.subject()));
     }
 
     /** Returns whether this entity has published a revocation of the given key. */

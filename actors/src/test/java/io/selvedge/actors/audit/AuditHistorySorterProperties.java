@@ -5,7 +5,6 @@ package io.selvedge.actors.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
-import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.model.Report.TunnelStage;
 import java.util.ArrayList;
 import java.util.Collections;

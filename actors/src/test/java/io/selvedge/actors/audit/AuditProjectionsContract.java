@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
-import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;

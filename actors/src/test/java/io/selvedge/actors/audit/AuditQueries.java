@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
+
 import io.selvedge.actors.entity.EntityKind;
 import org.jspecify.annotations.Nullable;
 

@@ -2,22 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.model.Subject;
-import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -81,8 +81,9 @@ final class AuthorityHarness {
      */
     void restore(Map<EntityId, List<Object>> journals) {
         var backup = new ArrayList<JournaledEvent>();
-journals.forEach((id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
-restore(backup);
+        journals.forEach(
+                (id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
+        restore(backup);
     }
 
     /**
@@ -187,9 +188,12 @@ restore(backup);
     /** Returns which entity publishes each record, according to the Fabric entity's state. */
     RecordOwnerResolver slotOwners() {
         var fabric = new EntityId(EntityKind.FABRIC, "beijing");
-        return new RecordOwnerResolver("beijing", key -> {
-            var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
-            return Optional.ofNullable(authority.query(fabric, query).uids().get(key)).map(uid -> new Subject("beijing", uid));
-        });
+        return new RecordOwnerResolver(
+                "beijing",
+                key -> {
+                    var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
+                    return Optional.ofNullable(authority.query(fabric, query).uids().get(key))
+                            .map(uid -> new Subject("beijing", uid));
+                });
     }
 }

@@ -78,7 +78,9 @@ class IntentCommandRouterProperties {
                                         : new NodeKeys(pair.recordKey(), pair.ikeKey()));
             }
             var router = new IntentCommandRouter(intent, keys, new TreeSet<>(), cache);
-            var full = new IntentCommandRouter(intent, keys, new TreeSet<>(), new IntentCommandRouterCache());
+            var full =
+                    new IntentCommandRouter(
+                            intent, keys, new TreeSet<>(), new IntentCommandRouterCache());
 
             var command = applyIntent(router, directory);
             assertThat(command).isEqualTo(applyIntent(full, directory));
@@ -128,7 +130,8 @@ class IntentCommandRouterProperties {
 
     private static IntentCommandRouter router(FabricFixture fabric) {
         var desired = ReconcilerFixtures.desiredState(fabric);
-        return new IntentCommandRouter(desired.intent(), desired.keys(), new TreeSet<>(), new IntentCommandRouterCache());
+        return new IntentCommandRouter(
+                desired.intent(), desired.keys(), new TreeSet<>(), new IntentCommandRouterCache());
     }
 
     private static FabricCommand.ApplyIntent applyIntent(

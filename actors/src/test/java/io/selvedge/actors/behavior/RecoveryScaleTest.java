@@ -4,13 +4,13 @@ package io.selvedge.actors.behavior;
 
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.actors.authority.AckedCommandCache;
-import io.selvedge.actors.authority.IntentCommandRouterCache;
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentCommandRouter;
+import io.selvedge.actors.authority.IntentCommandRouterCache;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -171,7 +171,9 @@ class RecoveryScaleTest {
         for (int node = 0; node < NODES; node++) {
             keys.put("n" + node, keys(node));
         }
-        var router = new IntentCommandRouter(intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
+        var router =
+                new IntentCommandRouter(
+                        intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
         int before;
         do {
             before = authority.eventCount();
@@ -185,7 +187,9 @@ class RecoveryScaleTest {
             authority
                     .directory()
                     .ifPresent(directory ->
-                            router.route(directory, new AckedCommandCache()).outgoing().forEach(authority::send));
+                            router.route(directory, new AckedCommandCache())
+                                    .outgoing()
+                                    .forEach(authority::send));
             authority.settle();
         } while (authority.eventCount() > before);
 

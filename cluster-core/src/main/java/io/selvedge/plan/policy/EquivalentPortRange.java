@@ -2,18 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PodIdentity.NamedPort;
+import io.selvedge.model.Texts;
 import io.selvedge.model.TransportProtocol;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**

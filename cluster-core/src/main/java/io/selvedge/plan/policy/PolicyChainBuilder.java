@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Action;
@@ -11,6 +10,7 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.Texts;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
@@ -382,8 +382,7 @@ final class PolicyChainBuilder {
     private String sharedChain(Direction direction, List<ChainRule> rules) {
         var name =
                 PolicySetDefinition.uniqueName(
-                        direction == Direction.INGRESS ? "ingress" : "egress",
-                        Texts.of(rules));
+                        direction == Direction.INGRESS ? "ingress" : "egress", Texts.of(rules));
         if (!chains.containsKey(name)) {
             define(new Chain(name, rules));
         }

@@ -178,8 +178,7 @@ public final class PolicyEvaluator {
                     TriStateMatch.of(
                             address == null
                                     ? cidr.length() == 0 && except.isEmpty()
-                                    : cidr.contains(address)
-                                            && !address.isWithin(except));
+                                    : cidr.contains(address) && !address.isWithin(except));
             case Peer.UnsupportedPeer _ -> TriStateMatch.NO;
         };
     }

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.model.Digests;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.PodSelector;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** The definition of a set that compiled rules refer to. Equal definitions share one set. */
 sealed interface PolicySetDefinition {

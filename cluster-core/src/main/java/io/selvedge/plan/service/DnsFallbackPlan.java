@@ -160,5 +160,4 @@ public record DnsFallbackPlan(
                 .map(Cidr::gateway)
                 .toList();
     }
-
 }

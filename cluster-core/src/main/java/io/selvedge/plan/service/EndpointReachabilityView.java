@@ -316,9 +316,7 @@ public final class EndpointReachabilityView {
         var grant = grant(node);
         var settings = view.fabricSettings();
         var gateway =
-                grant == null
-                                || settings == null
-                                || settings.cloud().usesForeignCni(grant)
+                grant == null || settings == null || settings.cloud().usesForeignCni(grant)
                         ? plan.cloud().hosts().remoteGateways().get(host)
                         : Cidr.gatewayFor(host, grant.podCidrs()).orElse(null);
         return gateway != null && isReachable(gateway) ? gateway : null;

@@ -403,8 +403,7 @@ public final class LocalPodReporter {
             var sameFamily =
                     sameName.stream()
                             .filter(each ->
-                                    each.address() == null
-                                            || each.address().hasFamilyOf(address))
+                                    each.address() == null || each.address().hasFamilyOf(address))
                             .toList();
             var api =
                     sameFamily.stream()

@@ -72,9 +72,7 @@ public record PodDnsAddresses(
                         : service.clusterIps().stream();
         boolean redirected =
                 !facts.fabricDns().kubeDnsNotRedirected()
-                        && (grant.isEdge()
-                                || service == null
-                                || service.pods().isEmpty());
+                        && (grant.isEdge() || service == null || service.pods().isEmpty());
         return new PodDnsAddresses(
                 pods,
                 servers,
@@ -90,10 +88,7 @@ public record PodDnsAddresses(
     public IpAddress serverFor(IpAddress address) {
         return servers.contains(address)
                 ? address
-                : servers.stream()
-                        .filter(address::hasFamilyOf)
-                        .findFirst()
-                        .orElseThrow();
+                : servers.stream().filter(address::hasFamilyOf).findFirst().orElseThrow();
     }
 
     /** Returns the pod CIDRs of the address's IP family. */

@@ -127,8 +127,7 @@ final class ReachableRemoteEndpoints {
         var prefixes = new ArrayList<Cidr>();
         communities.forEach((community, own) ->
                 remote.podCidrs(community).stream()
-                        .filter(prefix ->
-                                own.stream().anyMatch(prefix::hasFamilyOf))
+                        .filter(prefix -> own.stream().anyMatch(prefix::hasFamilyOf))
                         .forEach(prefixes::add));
         return prefixes;
     }

@@ -86,10 +86,7 @@ public final class ServiceExporter {
             long now) {
         var own = inputs.view().clusterSet().own();
         var grant = inputs.view().nodeGrant(inputs.plan().self());
-        if (own == null
-                || own.profile() == null
-                || grant == null
-                || !grant.isConnector()) {
+        if (own == null || own.profile() == null || grant == null || !grant.isConnector()) {
             return stop();
         }
         var waiting = unconfirmedPeers(inputs.plan(), probes, now);

@@ -86,8 +86,7 @@ public final class ServicePlanner {
             var gateway = Cidr.gatewayFor(address, locality.baseConfig().pods()).orElse(null);
             var externals =
                     spec.exposure().addresses().stream()
-                            .filter(each ->
-                                    each.hasFamilyOf(address) && !locality.isReserved(each))
+                            .filter(each -> each.hasFamilyOf(address) && !locality.isReserved(each))
                             .toList();
             var selectors = new HashMap<SelectionInputs, EndpointSelector>();
             for (var port : spec.ports()) {

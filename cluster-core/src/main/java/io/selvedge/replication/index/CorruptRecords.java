@@ -50,5 +50,4 @@ final class CorruptRecords {
     void forget(Predicate<Scope> scopes) {
         versions.keySet().removeIf(scopes);
     }
-
 }

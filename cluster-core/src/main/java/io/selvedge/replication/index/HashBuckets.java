@@ -28,7 +28,6 @@ public final class HashBuckets {
     public record Range(@Nullable Long after, @Nullable Long upTo) {
         public static final Range ALL = new Range(null, null);
 
-
         /**
          * Returns the exclusive lower bound, extended to the 16 bytes of a record identifier (slot
          * hash), or null if unbounded.

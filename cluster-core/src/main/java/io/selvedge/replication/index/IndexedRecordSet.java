@@ -94,14 +94,11 @@ public final class IndexedRecordSet {
         this.bodies = bodies;
     }
 
-
     /** Creates an in-memory set that contains the given records. */
     public IndexedRecordSet(Collection<SignedRecord> records) {
         this();
         records.forEach(this::merge);
     }
-
-    
 
     /** Returns the result that {@link #merge} would have, without modifying the set. */
     public MergeResult previewMerge(SignedRecord record) {
@@ -152,7 +149,6 @@ public final class IndexedRecordSet {
         var record = bodiesOnHeap.get(hash);
         return record == null && bodies != null ? bodies.read(hash) : record;
     }
-
 
     /**
      * Returns all records, sorted by scope, type, subject and writer. If a writer signed

@@ -28,10 +28,9 @@ public final class ScopeIndex {
 
     ScopeIndex(Scope scope) {
         this.scope = scope;
-this.hash = ScopeHashes.hash(scope);
-this.indexEntries = new IndexEntry[1];
+        this.hash = ScopeHashes.hash(scope);
+        this.indexEntries = new IndexEntry[1];
     }
-
 
     public Scope scope() {
         return scope;
@@ -134,7 +133,6 @@ this.indexEntries = new IndexEntry[1];
                 entry -> entry.slotHash().longAt(0),
                 entry -> entry.digestInput());
     }
-
 
     @Override
     public boolean equals(Object other) {

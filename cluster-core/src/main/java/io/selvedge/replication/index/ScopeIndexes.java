@@ -76,7 +76,6 @@ final class ScopeIndexes {
         byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
     }
 
-
     @Override
     public boolean equals(Object other) {
         return other instanceof ScopeIndexes that && byScope.equals(that.byScope);

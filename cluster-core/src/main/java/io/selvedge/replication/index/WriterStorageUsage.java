@@ -56,5 +56,4 @@ public final class WriterStorageUsage {
             usages.put(usage.writer(), usage);
         }
     }
-
 }

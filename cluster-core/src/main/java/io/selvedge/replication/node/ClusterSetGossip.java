@@ -313,8 +313,7 @@ final class ClusterSetGossip {
             if (!record.scope().spansClusters()) {
                 continue;
             }
-            if (clusterSet.isHost()
-                    || record.subject().cluster().equals(clusterSet.self())) {
+            if (clusterSet.isHost() || record.subject().cluster().equals(clusterSet.self())) {
                 pushed.add(record);
             } else {
                 gossip.records().merge(record);

@@ -9,7 +9,6 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.RemoteEdgeRecordReader;
 import io.selvedge.replication.trust.TrustedMemberCluster;
@@ -124,8 +123,7 @@ final class ExportedEdgePublisher {
         for (var record : stored.matching(scope, entry -> entry.writer().equals(key))) {
             var subject = record.subject();
             if (record.type().equals(RecordType.EXPORTED_EDGE)
-                    && record.decodePayload()
-                            instanceof ExportedEdge edge) {
+                    && record.decodePayload() instanceof ExportedEdge edge) {
                 edges.put(subject, edge);
             }
         }

@@ -10,7 +10,6 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
@@ -76,9 +75,7 @@ final class LocalRecordPublisher {
     @Nullable Payload currentPayload(IndexedRecordSet stored, RecordType type, Subject subject) {
         var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
         var records = stored.records(slot);
-        return records.size() == 1
-                ? records.getFirst().decodePayload()
-                : null;
+        return records.size() == 1 ? records.getFirst().decodePayload() : null;
     }
 
     /**

@@ -237,9 +237,7 @@ public final class RecordReplica {
 
     private static boolean isAboutEdges(SignedRecord record) {
         return record.scope() instanceof Scope.OfCommunity
-                || (record.decodePayload()
-                                instanceof NodeGrant grant
-                        && grant.isEdge());
+                || (record.decodePayload() instanceof NodeGrant grant && grant.isEdge());
     }
 
     /** Processes one input and returns the effects that the caller must execute in order. */
@@ -471,8 +469,7 @@ public final class RecordReplica {
         var grant = view.nodeGrant(node);
         return grant == null
                 ? new Gossip.NeighbourInfo("", GossipRateLimitTier.EDGE)
-                : new Gossip.NeighbourInfo(
-                        grant.site(), GossipRateLimitTier.of(grant));
+                : new Gossip.NeighbourInfo(grant.site(), GossipRateLimitTier.of(grant));
     }
 
     /** Publishes the node's own records if they may have changed. */

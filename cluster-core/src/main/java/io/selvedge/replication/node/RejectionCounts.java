@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.replication.gossip.RejectionReason;
 import java.util.Collections;
 import java.util.EnumMap;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.policy;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
@@ -15,7 +15,6 @@ import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

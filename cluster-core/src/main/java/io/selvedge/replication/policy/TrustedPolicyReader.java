@@ -12,7 +12,6 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.HashSet;
@@ -209,8 +208,6 @@ public final class TrustedPolicyReader {
 
     /** Returns the payload of a slot, or null if it is empty, malformed or in conflict. */
     static @Nullable Payload payload(List<SignedRecord> slot) {
-        return slot.size() == 1
-                ? slot.getFirst().decodePayload()
-                : null;
+        return slot.size() == 1 ? slot.getFirst().decodePayload() : null;
     }
 }

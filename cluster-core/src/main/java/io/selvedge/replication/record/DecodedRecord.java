@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
-import io.selvedge.model.Subject;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Subject;
 
 /** The header and decoded payload of a verified record. */
 public record DecodedRecord(RecordHeader header, Payload payload) {

@@ -26,8 +26,7 @@ public final class EmbeddedTrustBundleReader {
     /** Returns false if the record is a profile with an invalid embedded record. */
     static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
         if (!record.type().equals(RecordType.CLUSTER_PROFILE)
-                || !(record.decodePayload()
-                        instanceof MemberClusterProfile profile)) {
+                || !(record.decodePayload() instanceof MemberClusterProfile profile)) {
             return true;
         }
         var embedded = of(profile);

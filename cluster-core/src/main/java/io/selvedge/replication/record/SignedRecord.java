@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
-import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
-import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Payload;
-import org.jspecify.annotations.Nullable;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable record with its writer's signature, which is not necessarily verified. Two records

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -231,8 +231,12 @@ public record GlobalService(List<Exporter> exporters) {
                                         .filter(each -> !property.apply(each).equals(expected)))
                         .toList();
         var differences =
-                Texts.join(", ", listed, each ->
-                                "cluster %s has %s".formatted(each.cluster(), property.apply(each)));
+                Texts.join(
+                        ", ",
+                        listed,
+                        each ->
+                                "cluster %s has %s"
+                                        .formatted(each.cluster(), property.apply(each)));
         return listed.size() == 1
                 ? Optional.empty()
                 : Optional.of(

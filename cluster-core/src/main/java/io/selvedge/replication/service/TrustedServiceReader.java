@@ -11,7 +11,6 @@ import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedAuthorities;
 import java.util.ArrayList;
@@ -100,8 +99,7 @@ public final class TrustedServiceReader {
                 if (slot.size() == 1
                         && part != null
                         && record.scope().equals(Scope.OfService.of(part))
-                        && record.decodePayload()
-                                instanceof ServiceSpec spec
+                        && record.decodePayload() instanceof ServiceSpec spec
                         && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
                     change.put(part, spec, record.version());
                 }

@@ -342,8 +342,7 @@ final class ClusterSetReader {
         profile.members()
                 .forEach((member, cidrs) -> {
                     var permitted = new TreeSet<>(cidrs);
-                    permitted.removeIf(
-                            cidr -> !cidr.isWithin(ranges));
+                    permitted.removeIf(cidr -> !cidr.isWithin(ranges));
                     while (permitted.size() > MemberClusterProfile.maxPrefixes(member)) {
                         permitted.removeLast();
                     }

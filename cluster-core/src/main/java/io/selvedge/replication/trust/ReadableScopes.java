@@ -60,8 +60,7 @@ public record ReadableScopes(boolean all, Predicate<Scope> scopes) {
         var grant = view.nodeGrant(other);
         return (grant != null
                         && (grant.site().equals(own.site())
-                                || !Collections.disjoint(
-                                        grant.communities(), own.communities())))
+                                || !Collections.disjoint(grant.communities(), own.communities())))
                 || own.communities().stream().anyMatch(name -> lists(name, other, view));
     }
 

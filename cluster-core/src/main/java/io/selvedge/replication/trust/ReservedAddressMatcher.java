@@ -2,11 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,5 +24,4 @@ record ReservedAddressMatcher(@Nullable FabricSettings settings) {
         var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
         return new Endpoint(underlay, endpoint.port(), endpoint.capability());
     }
-
 }

@@ -26,8 +26,7 @@ final class SelfReportedStateReader {
             return LocalServicePods.NONE;
         }
         var entries = new TreeSet<>(reported.entries());
-        return entries.removeIf(entry ->
-                !entry.address().isWithin(grant.podCidrs()))
+        return entries.removeIf(entry -> !entry.address().isWithin(grant.podCidrs()))
                 ? new LocalServicePods(entries, reported.disconnected())
                 : reported;
     }

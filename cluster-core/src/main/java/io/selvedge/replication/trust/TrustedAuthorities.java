@@ -38,7 +38,7 @@ public final class TrustedAuthorities {
     private static final Comparator<DecodedRecord> NEWEST_FIRST =
             Comparator.<DecodedRecord, RecordVersion>comparing(record -> record.header().version())
                     .reversed()
-                    .thenComparing(record -> record.subject());
+                    .thenComparing(DecodedRecord::subject);
 
     private final RecordPublicKey root;
     private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
@@ -151,8 +151,7 @@ public final class TrustedAuthorities {
     }
 
     private void applyRevocation(DecodedRecord record) {
-        if (record.payload() instanceof Revocation payload
-                && isAuthority(record.writer())) {
+        if (record.payload() instanceof Revocation payload && isAuthority(record.writer())) {
             revoked.addAll(RevokedKeyExtractor.keys(record, payload));
             revoked.remove(root);
             if (payload.holder() != null) {

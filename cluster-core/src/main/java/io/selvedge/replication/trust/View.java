@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import java.util.stream.Stream;
-import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
@@ -35,6 +34,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -84,7 +84,6 @@ class RecordIndexTest {
 
         assertThat(set.records()).isEmpty();
         assertThat(set.size()).isEqualTo(1);
-        
     }
 
     @Test

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.dns.message.Rcode;
-import java.util.Locale;
+import io.selvedge.model.EnumNames;
 
 /**
  * Counts the DNS responses and dropped queries since the server started. Only one thread updates

@@ -3,7 +3,6 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.model.EnumNames;
-import java.util.Locale;
 
 /** The source of a DNS response. */
 public enum DnsResponseSource {

@@ -2,19 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
+import io.selvedge.model.EnumNames;
 import io.selvedge.plan.service.PodDnsAddresses;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -123,9 +123,7 @@ public final class DnsServer implements AutoCloseable {
                     admission.admit(
                             Stream.concat(
                                             host,
-                                            grant == null
-                                                    ? Stream.of()
-                                                    : grant.podCidrs().stream())
+                                            grant == null ? Stream.of() : grant.podCidrs().stream())
                                     .toList());
                     if (!endpoints.equals(desired)) {
                         desired = Set.copyOf(endpoints);

@@ -23,8 +23,7 @@ public final class ResolvConfReader {
     public static final int PORT = FabricDns.PORT;
 
     /** The address of the stub resolver of systemd-resolved. */
-    static final InetSocketAddress STUB =
-            PodDnsAddresses.STUB_RESOLVER.toSocketAddress(PORT);
+    static final InetSocketAddress STUB = PodDnsAddresses.STUB_RESOLVER.toSocketAddress(PORT);
 
     /** The file in which systemd-resolved lists its own upstream servers. */
     static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");

@@ -281,7 +281,8 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
         var status =
                 KubeStatusWriter.start(
                         access,
-                        new KubeStatusWriter.NodeHealthSource(_ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
+                        new KubeStatusWriter.NodeHealthSource(
+                                _ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
                         LoopClock.SYSTEM);
         status.leader(true);
         var source =

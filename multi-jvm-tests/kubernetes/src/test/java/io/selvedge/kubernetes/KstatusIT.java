@@ -99,7 +99,8 @@ spec: { type: ClusterIP }
             try (var status =
                             KubeStatusWriter.start(
                                     access,
-                                    new KubeStatusWriter.NodeHealthSource(_ -> ApiResponse.ok(offline), Map::of, () -> 0),
+                                    new KubeStatusWriter.NodeHealthSource(
+                                            _ -> ApiResponse.ok(offline), Map::of, () -> 0),
                                     LoopClock.SYSTEM);
                     var source =
                             new KubernetesIntentSource(

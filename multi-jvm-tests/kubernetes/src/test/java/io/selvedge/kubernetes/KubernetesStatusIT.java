@@ -160,12 +160,14 @@ class KubernetesStatusIT {
         status =
                 KubeStatusWriter.start(
                         access,
-                        new KubeStatusWriter.NodeHealthSource(_ -> {
+                        new KubeStatusWriter.NodeHealthSource(
+                                _ -> {
                                     polls.incrementAndGet();
                                     return ApiResponse.ok(
                                             Json.read(POLL_REPLY, FabricHealth.class));
                                 },
-                                Map::of, () -> 0),
+                                Map::of,
+                                () -> 0),
                         clock);
         status.leader(true);
         var invited =

@@ -2,28 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestRollout;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.RolloutObserver;
-import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Base class for commands that change the manifests and wait until the affected nodes have applied
@@ -48,15 +43,13 @@ abstract sealed class AbstractRolloutCommand extends CliCommand {
     @Override
     public final Integer call() throws IOException, InterruptedException {
         var location = manifests.location();
-        
-        var rollout =
-                new ManifestRollout(RolloutObserver.on(location.socket()), timeout, err());
+
+        var rollout = new ManifestRollout(RolloutObserver.on(location.socket()), timeout, err());
         var proposal = proposal(location);
         if (dryRun.isSet()) {
             out().print(Terminal.wrap(DiffCommand.text(proposal.forecast())));
             var details = Stream.concat(proposal.edits().stream(), proposal.notes().stream());
-            return dryRun.report(
-                    out(), "would accept the change", details.toArray(String[]::new));
+            return dryRun.report(out(), "would accept the change", details.toArray(String[]::new));
         }
         var outcome = rollout.apply(proposal);
         var next = new ArrayList<>(proposal.edits());

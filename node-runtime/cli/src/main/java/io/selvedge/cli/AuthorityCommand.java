@@ -11,15 +11,12 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge authority}, which backs up and restores the authority's journal and
@@ -67,7 +64,8 @@ final class AuthorityCommand extends CommandGroup {
         }
         var passphrase = key.passphrase();
         long rows = location.export(file, passphrase);
-        return done("created and verified backup %s: %,d rows from journal %s, fabric %s"
+        return done(
+                "created and verified backup %s: %,d rows from journal %s, fabric %s"
                         .formatted(file, rows, location.journal(), location.cluster()),
                 describeSecrets(passphrase != null, location.secrets().includesCa()),
                 "store the backup on another host, so that it survives the loss of this one",
@@ -139,7 +137,8 @@ final class AuthorityCommand extends CommandGroup {
         }
         new AuthorityDirectory(directories.state())
                 .certify(location.recordsFile().resolveSibling(""), options.identity().grant());
-        return done("node %s now has a certificate from the CA in %s"
+        return done(
+                "node %s now has a certificate from the CA in %s"
                         .formatted(location.node(), directories.state()),
                 "restart this node, then have every other node join again; see"
                         + " docs/how-to/back-up-and-restore.md");
@@ -171,5 +170,4 @@ final class AuthorityCommand extends CommandGroup {
                 .restoreMissing(rebuilder, new SecureRandom())
                 .toArray(String[]::new);
     }
-
 }

@@ -3,21 +3,16 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.CaRollover;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge authority rollover}, which replaces the CA that signs node
@@ -52,7 +47,6 @@ final class CaRolloverCommand extends CliCommand {
                         .view()
                         .grants()
                         .values();
-        
 
         rollover.requireTrustedBy(node.settings().enrollment());
         if (dryRun.isSet()) {
@@ -90,7 +84,8 @@ final class CaRolloverCommand extends CliCommand {
             }
             Thread.sleep(POLL_INTERVAL);
         }
-        return done("CA rollover complete: all nodes have certificates from the new CA"
+        return done(
+                "CA rollover complete: all nodes have certificates from the new CA"
                         + " and trust only that CA",
                 "existing backups contain the old CA; create a new backup: selvedge"
                         + " authority export --with-key FILE",

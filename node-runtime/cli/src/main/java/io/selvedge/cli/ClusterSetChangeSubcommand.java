@@ -18,7 +18,7 @@ abstract class ClusterSetChangeSubcommand extends ClusterSetSubcommand {
 
     /** Prints the result of a dry run, on standard error if the output is structured. */
     void preview(String action) {
-        
+
         dryRun.report(output.isStructured() ? err() : out(), action);
     }
 

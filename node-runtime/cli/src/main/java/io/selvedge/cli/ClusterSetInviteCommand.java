@@ -110,8 +110,10 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         CloudNodeOptions.awaitJoinPort(enrollment, err());
         var member = enrollment.authority().clusterSetState().members().get(name);
         if (member != null && !member.removed()) {
-            printNotice("warning: " + "%s is a member that is not connected; the cluster that uses this token replaces it"
-                            .formatted(name));
+            printNotice(
+                    "warning: "
+                            + "%s is a member that is not connected; the cluster that uses this token replaces it"
+                                    .formatted(name));
         }
         var until = token.invitation().expiresAt();
         output.print(
@@ -201,5 +203,4 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         }
         return true;
     }
-
 }

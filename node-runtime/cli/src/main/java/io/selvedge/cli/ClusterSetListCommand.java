@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.model.Texts;
-import io.selvedge.model.EnumNames;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NoHeadersOption;
@@ -15,13 +13,13 @@ import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.explain.TranslatedPrefix;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.EnumNames;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -119,9 +117,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
 
     private static String connection(ClusterSetInventoryEntry cluster) {
         var route = cluster.route();
-        return cluster.isSelf()
-                ? "local"
-                : route == null ? "" : EnumNames.lower(route);
+        return cluster.isSelf() ? "local" : route == null ? "" : EnumNames.lower(route);
     }
 
     private static ListedMemberCluster listed(ClusterSetInventoryEntry cluster) {

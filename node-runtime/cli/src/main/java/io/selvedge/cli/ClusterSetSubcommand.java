@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.LocalAuthorityPaths;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
@@ -17,10 +17,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Instant;
 import java.util.SortedMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The options and the error handling that all subcommands of {@code selvedge cluster} share. */
 abstract class ClusterSetSubcommand extends CliCommand {
@@ -59,7 +56,7 @@ abstract class ClusterSetSubcommand extends CliCommand {
 
     /** Prints the new state of a membership. */
     void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
-        
+
         if (output.isStructured()) {
             output.print(out(), () -> "", () -> new Output(cluster, host, stage));
         } else {

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.CliCommand;
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -12,10 +12,8 @@ import java.util.Objects;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge completion}, which prints a shell completion script. */
 @Command(
@@ -42,16 +40,16 @@ final class CompletionCommand extends CliCommand {
 
     @Override
     public Integer call() {
-        
+
         out().print(
-                switch (shell) {
-                    case bash ->
-                            AutoComplete.bash(
-                                    "selvedge", withClusterOptions(Selvedge.commandLine()));
-                    case zsh, fish -> script("completion." + shell);
-                });
+                        switch (shell) {
+                            case bash ->
+                                    AutoComplete.bash(
+                                            "selvedge", withClusterOptions(Selvedge.commandLine()));
+                            case zsh, fish -> script("completion." + shell);
+                        });
         out().flush();
-return ExitCode.DONE.code();
+        return ExitCode.DONE.code();
     }
 
     private static CommandLine withClusterOptions(CommandLine line) {

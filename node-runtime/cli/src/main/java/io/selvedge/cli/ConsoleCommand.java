@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -19,15 +19,12 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge console}, which gets a one-time link to the web console. */
 @Command(
@@ -132,13 +129,14 @@ final class ConsoleCommand extends CliCommand {
             // On the authority's host, the console has just started to listen on the default port.
             int local = freePort();
             var path = path(link);
-            
+
             try (var forward =
                             pods.portForward(
                                     pod,
                                     relay == null ? link.port() : ConsoleServer.DEFAULT_PORT,
                                     local);
-                    var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
+                    var console =
+                            new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
                 if (!console.isReachable()) {
                     throw forwardFailure(pod.name());
                 }
@@ -233,7 +231,7 @@ final class ConsoleCommand extends CliCommand {
     /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
     private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
         var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
-        
+
         if (output.isStructured()) {
 
             output.print(out(), () -> url, () -> link.withUrl(url));
@@ -242,9 +240,9 @@ final class ConsoleCommand extends CliCommand {
         // These lines are not wrapped, so that they can be copied.
         out().printf("the console of %s is at %s%n", link.node(), url);
         out().printf(
-                "  - the link works once, within %d minutes%s%n",
-                Duration.ofSeconds(link.validSeconds()).toMinutes(),
-                !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
+                        "  - the link works once, within %d minutes%s%n",
+                        Duration.ofSeconds(link.validSeconds()).toMinutes(),
+                        !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
         Stream.of(hints).forEach(hint -> out().println("  - " + hint));
         out().flush();
     }

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.StatusReply;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
@@ -19,6 +18,7 @@ import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.YamlText;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.FabricHealth;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -30,16 +30,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge describe}, which shows everything that is known about an object. */
 @Command(
@@ -60,6 +56,7 @@ final class DescribeCommand extends CliCommand {
     /** The kinds whose problems are found by the health checks of nodes. */
     private static final Set<String> CHECKED_KINDS =
             Set.of("Node", ObjectKindNames.TUNNEL, "Community", "Pod", "Fabric");
+
     @Mixin private ManifestSourceOptions manifests;
 
     @Parameters(
@@ -118,15 +115,15 @@ final class DescribeCommand extends CliCommand {
         var descriptions = describeAll(lister, selectors);
         output.print(
                 out(),
-                () ->
-                        Texts.join("\n\n", descriptions, DescribeCommand::text),
+                () -> Texts.join("\n\n", descriptions, DescribeCommand::text),
                 () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
-        
+
         if (descriptions.isEmpty()) {
-            printNotice("no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
+            printNotice(
+                    "no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
         }
         lister.warnings().forEach(each -> printNotice(Terminal.wrap("warning: " + each)));
-        
+
         return ExitCode.DONE.code();
     }
 

@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
@@ -11,14 +10,11 @@ import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge enroll authority}, which creates the authority that admits nodes to a
@@ -79,7 +75,8 @@ final class EnrollAuthorityCommand extends CliCommand {
                             .formatted(directory, fabric));
         }
         AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
-        return done("created authority directory %s for fabric %s, authorized by root key %s"
+        return done(
+                "created authority directory %s for fabric %s, authorized by root key %s"
                         .formatted(directory, fabric, signer.key()),
                 "anyone with this directory can admit and revoke nodes; keep a copy"
                         + " in secure storage",

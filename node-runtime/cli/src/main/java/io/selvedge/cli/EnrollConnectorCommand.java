@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.FirstConnectorSetup;
@@ -14,12 +13,9 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge enroll connector}, which the connector pod of the Helm chart runs on
@@ -45,7 +41,7 @@ final class EnrollConnectorCommand extends CliCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        
+
         if (dryRun.isSet()) {
             return dryRun.report(
                     out(),
@@ -71,7 +67,8 @@ final class EnrollConnectorCommand extends CliCommand {
                             + "; set the Helm value cluster.apiServer to a HOST:PORT that this host reaches",
                     failed);
         }
-        return done("this host is enrolled as %s; its configuration is in %s"
+        return done(
+                "this host is enrolled as %s; its configuration is in %s"
                         .formatted(node, NodeSettings.DEFAULT_FILE));
     }
 }

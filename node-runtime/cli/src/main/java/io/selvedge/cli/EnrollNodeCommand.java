@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.HostCidrsInUse;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.GrantAwaiter;
@@ -14,22 +13,18 @@ import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge enroll node}, which creates the enrollment directories that nodes need
@@ -187,5 +182,4 @@ final class EnrollNodeCommand extends CliCommand {
                         state,
                         journal == null ? "h2:" + state.resolve("journal") : journal);
     }
-
 }

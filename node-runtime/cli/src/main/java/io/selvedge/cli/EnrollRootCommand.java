@@ -3,19 +3,15 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge enroll root}, which creates the offline root key that authorizes a
@@ -40,11 +36,11 @@ final class EnrollRootCommand extends CliCommand {
         if (dryRun.isSet()) {
             SecretDirectory.requireAbsent(directory);
             return dryRun.report(
-                    out(),
-                    "would create the root key of a new fabric in " + directory);
+                    out(), "would create the root key of a new fabric in " + directory);
         }
         var root = RootKeyDirectory.create(directory, new SecureRandom());
-        return done("created the root key of a new fabric in %s, with public key %s"
+        return done(
+                "created the root key of a new fabric in %s, with public key %s"
                         .formatted(directory, root.signer().key()),
                 "keep a second copy of the root key; without the root key you cannot replace a"
                         + " lost authority",

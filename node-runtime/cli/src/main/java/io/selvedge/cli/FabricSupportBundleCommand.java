@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.kube.FabricSupportBundle;
@@ -10,6 +9,7 @@ import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.kube.KubernetesSupportCollector;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.node.SupportBundleCommand;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DurationArgument;
@@ -28,14 +28,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge support-bundle} in the full command line, which can also collect a
@@ -101,7 +98,8 @@ final class FabricSupportBundleCommand extends CliCommand {
         notes.add(
                 "the bundle contains the IP addresses and node names of this fabric: review it"
                         + " before you share it");
-        CommandResultPrinter.print(err(),
+        CommandResultPrinter.print(
+                err(),
                 to.equals("-")
                         ? "wrote a support bundle"
                         : "wrote a support bundle of %d kB to %s"

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.apply.ObjectKindNames;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonPathOption;
 import io.selvedge.cli.support.NamespaceOption;
@@ -14,6 +13,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.cli.support.YamlText;
 import io.selvedge.json.Json;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -23,16 +23,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge get}, which lists objects with their current state. */
 @Command(
@@ -100,6 +97,7 @@ final class GetCommand extends CliCommand {
                     object.live());
         }
     }
+
     @Mixin private ManifestSourceOptions manifests;
 
     @Parameters(
@@ -184,9 +182,9 @@ final class GetCommand extends CliCommand {
                 .filter(warned::add)
                 .forEach(each -> notices.add("warning: " + each));
         out.flush();
-        
+
         notices.forEach(each -> printNotice(Terminal.wrap(each)));
-        
+
         return ExitCode.DONE;
     }
 

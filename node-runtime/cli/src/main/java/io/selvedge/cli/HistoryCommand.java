@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.HistoryReply.Cause;
 import io.selvedge.api.HistoryReply.Entry;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
@@ -26,14 +26,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge history}, which shows the audit events of an object and their causes.
@@ -166,7 +163,8 @@ final class HistoryCommand extends CliCommand {
 
     private void warnIfExpired(HistoryReply answer) {
         if (answer.expiredUntil() != null) {
-            printNotice(("warning: the history is incomplete, because entries up to %s have expired"
+            printNotice(
+                    ("warning: the history is incomplete, because entries up to %s have expired"
                                     + " (see the setting authority.audit-retention)")
                             .formatted(Terminal.time(answer.expiredUntil())));
         }
@@ -187,7 +185,6 @@ final class HistoryCommand extends CliCommand {
 
     /** Prints the events of a response that have not been printed yet. */
     private void show(HistoryReply answer, boolean first) throws IOException {
-        
 
         var entries =
                 answer.entries().stream()

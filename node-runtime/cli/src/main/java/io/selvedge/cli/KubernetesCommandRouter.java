@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ObjectKindNames;
@@ -14,6 +13,7 @@ import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.FileDescriptor;

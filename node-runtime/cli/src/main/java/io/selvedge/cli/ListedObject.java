@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.StatusReply;
@@ -15,6 +14,7 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodeSelection;
 import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.PodsReply;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import io.selvedge.node.diagnostics.ServiceImportsReply.ServiceImport;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -305,8 +304,7 @@ record ListedObject(
             case Optional<?> optional -> text(optional.orElse(null));
             case Instant time -> Terminal.time(time);
             case Map<?, ?> labels -> text(labels.entrySet());
-            case Collection<?> items ->
-                    Texts.join(",", items);
+            case Collection<?> items -> Texts.join(",", items);
             default -> value.toString();
         };
     }

@@ -3,21 +3,16 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
-import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge man}, which generates man pages from the help of all commands. */
 @Command(
@@ -35,8 +30,8 @@ final class ManPageCommand extends CliCommand {
     @Override
     public Integer call() throws IOException {
         int pages = write(Selvedge.commandLine());
-        return done("wrote %d man pages to %s".formatted(pages, directory),
-                "start with: man selvedge");
+        return done(
+                "wrote %d man pages to %s".formatted(pages, directory), "start with: man selvedge");
     }
 
     private int write(CommandLine command) throws IOException {

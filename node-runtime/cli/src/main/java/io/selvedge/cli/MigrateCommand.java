@@ -16,7 +16,6 @@ import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.setup.FabEdgeMigration;
 import io.selvedge.kube.setup.MigrationReport;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +23,9 @@ import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge migrate}, which migrates a cluster from FabEdge to Selvedge one edge
@@ -180,9 +177,7 @@ final class MigrateCommand extends CommandGroup {
             throws IOException, InterruptedException {
         var poller =
                 new ProgressPoller(
-                        POLL_INTERVAL,
-                        timeout,
-                        line -> CommandResultPrinter.print(err(), line));
+                        POLL_INTERVAL, timeout, line -> CommandResultPrinter.print(err(), line));
         while (true) {
             var pending = back ? fabEdge.pollRollback(node) : fabEdge.pollMigration(node);
             if (pending == null) {
@@ -231,5 +226,4 @@ final class MigrateCommand extends CommandGroup {
     private KubeApiClient client() throws IOException {
         return new KubernetesOptions(kubeconfig, context).connectOrUsePodAccount();
     }
-
 }

@@ -2,26 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityRebuilder.AuthorityKeyRevocation;
 import io.selvedge.authority.recovery.AuthorityStorage;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge authority retire}, which uses the root key to revoke the key of a
@@ -82,7 +78,8 @@ final class RetireAuthorityCommand extends CliCommand {
                             .formatted(key, location.recordsFile()));
         }
         rebuilder.saveRetirement(retirement);
-        return done("updated %s with the revocation of authority %s"
+        return done(
+                "updated %s with the revocation of authority %s"
                         .formatted(location.recordsFile(), key),
                 "restart this node to distribute the revocation to the other nodes");
     }
@@ -113,7 +110,8 @@ final class RetireAuthorityCommand extends CliCommand {
                                                             + " tunnels (%s)")
                                                     .formatted(
                                                             orphaned.size(),
-                                                            Texts.first(orphaned, MAX_LISTED_NODES))));
+                                                            Texts.first(
+                                                                    orphaned, MAX_LISTED_NODES))));
         }
     }
 }

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.node.LocalRevokeCommand;
 import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ConfirmationPrompt;
@@ -20,7 +20,6 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.node.RevocationReceiver;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,14 +28,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge revoke}, which permanently revokes the keys of a node. */
 @Command(
@@ -85,8 +81,7 @@ final class RevokeCommand extends CliCommand {
     public Integer call() throws IOException, InterruptedException {
         requireOneTarget();
         if (from != null) {
-            return LocalRevokeCommand.apply(
-                    from, node.socket(), prompt, dryRun, out());
+            return LocalRevokeCommand.apply(from, node.socket(), prompt, dryRun, out());
         }
         var enrollment = node.enrollment();
         var records = node.runningAuthority().storedRecords();
@@ -105,18 +100,19 @@ final class RevokeCommand extends CliCommand {
         }
         if (dryRun.isSet()) {
             return dryRun.report(
-                    out(),
-                    "would permanently revoke the keys and invitations of " + name);
+                    out(), "would permanently revoke the keys and invitations of " + name);
         }
         prompt.confirm("permanently revoke the keys of " + name);
         var key =
                 enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
         if (key == null) {
-            return done("%s has no valid keys to revoke; any pending invitation was canceled"
+            return done(
+                    "%s has no valid keys to revoke; any pending invitation was canceled"
                             .formatted(name),
                     "to let a host join under this name, run: selvedge invite " + name);
         }
-        return done(("revoked key %.8s of %s; each node disconnects from %s when it"
+        return done(
+                ("revoked key %.8s of %s; each node disconnects from %s when it"
                                 + " receives the revocation")
                         .formatted(key, name, name),
                 nextSteps(target));
@@ -152,9 +148,10 @@ final class RevokeCommand extends CliCommand {
                     "%s has no valid keys; let it join, and then prepare its revocation"
                             .formatted(name));
         }
-        
+
         if (dryRun.isSet()) {
-            return dryRun.report(out(), "would write a revocation of %s to %s".formatted(name, file));
+            return dryRun.report(
+                    out(), "would write a revocation of %s to %s".formatted(name, file));
         }
         int code =
                 AtomicPrivateFileWriter.create(
@@ -203,8 +200,7 @@ final class RevokeCommand extends CliCommand {
                                 node.settings().socket(), RevocationReceiver.request(revocation));
             }
         } catch (IOException | CommandException failed) {
-            err()
-                    .println(
+            err().println(
                             "warning: the revocation must wait for the authority: "
                                     + failed.getMessage());
         }
@@ -212,8 +208,7 @@ final class RevokeCommand extends CliCommand {
 
     private static @Nullable NodeGrant grantIn(SignedRecord record) {
         return record.type().equals(RecordType.NODE_GRANT)
-                        && record.decodePayload()
-                                instanceof NodeGrant grant
+                        && record.decodePayload() instanceof NodeGrant grant
                 ? grant
                 : null;
     }

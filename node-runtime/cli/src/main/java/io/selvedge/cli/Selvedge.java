@@ -131,7 +131,6 @@ public final class Selvedge {
                         || !new KubernetesOptions().files().isEmpty());
     }
 
-
     /**
      * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
      * subcommand is created, which saves startup time.

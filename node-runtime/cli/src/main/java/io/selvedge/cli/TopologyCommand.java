@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.TopologyReply;
 import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.explain.RemoteClusterStatus;
+import io.selvedge.model.Texts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -171,9 +171,7 @@ final class TopologyCommand extends PointInTimeQueryCommand<TopologyReply> {
     private static String tables(TopologyReply topology) {
         var sites = new TextTable("SITE", "NODES");
         for (var site : topology.sites()) {
-            sites.row(
-                    site.name(),
-                    Texts.join(",", site.nodes(), node -> node.name()));
+            sites.row(site.name(), Texts.join(",", site.nodes(), node -> node.name()));
         }
         var links = new TextTable("LINK", "", "STATE", "SINCE", "UNTIL", "CAUSE");
         for (var link : topology.links()) {

@@ -2,17 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.ValidationResult;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge validate}, which checks manifests for errors without applying them.
@@ -37,7 +34,7 @@ final class ValidateCommand extends CliCommand {
     @Override
     public Integer call() throws IOException {
         var validation = validation();
-        
+
         validation.errors().forEach(out()::println);
         if (validation.errors().isEmpty()) {
             out().println(validation.successMessage());

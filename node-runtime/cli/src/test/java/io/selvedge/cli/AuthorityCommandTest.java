@@ -4,12 +4,11 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.AckedCommandCache;
-import io.selvedge.actors.authority.IntentCommandRouterCache;
-import io.selvedge.authority.clusterset.MembershipVersion;
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentCommandRouter;
+import io.selvedge.actors.authority.IntentCommandRouterCache;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
@@ -94,7 +93,8 @@ class AuthorityCommandTest {
         rebuild("first", "connector");
         assertThat(output.toString()).contains("3 nodes", "epoch 2");
         var joined =
-                new JoinedHostCluster("wuhan",
+                new JoinedHostCluster(
+                        "wuhan",
                         root.recordKey(),
                         Collections.nCopies(100, published.getFirst()),
                         false);
@@ -350,20 +350,25 @@ class AuthorityCommandTest {
                         FabricDns.DEFAULT,
                         false);
         var router =
-                new IntentCommandRouter(new Intent(
+                new IntentCommandRouter(
+                        new Intent(
                                 fabric,
                                 desiredNodes,
                                 new TreeMap<>(),
                                 new TreeMap<>(),
                                 ClusterSetIntent.NONE,
                                 PolicyIntent.EMPTY),
-                        keys, new TreeSet<>(), new IntentCommandRouterCache());
+                        keys,
+                        new TreeSet<>(),
+                        new IntentCommandRouterCache());
         var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
         router.fabricCommands(FabricInventorySnapshot.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);
         host.settle();
-        router.route(host.directory().orElseThrow(), new AckedCommandCache()).outgoing().forEach(host::send);
+        router.route(host.directory().orElseThrow(), new AckedCommandCache())
+                .outgoing()
+                .forEach(host::send);
         host.settle();
         assertThat(host.directory().orElseThrow().intentVersion())
                 .isEqualTo(new IntentVersion(1, 1));

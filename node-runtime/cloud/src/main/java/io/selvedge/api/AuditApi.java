@@ -4,7 +4,6 @@ package io.selvedge.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
@@ -15,6 +14,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.EnumNames;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -210,9 +209,7 @@ public final class AuditApi {
                     ApiResponse.problem(
                             400,
                             "the name '%s' is ambiguous (matches %s): specify the kind"
-                                    .formatted(
-                                            name,
-                                            Texts.join(" and ", kinds, EnumNames::lower)));
+                                    .formatted(name, Texts.join(" and ", kinds, EnumNames::lower)));
         };
     }
 

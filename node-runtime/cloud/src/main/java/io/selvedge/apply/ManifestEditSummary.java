@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -9,8 +9,6 @@ import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Reads the manifests that are passed to a command: a file, a directory, or {@code -} for standard

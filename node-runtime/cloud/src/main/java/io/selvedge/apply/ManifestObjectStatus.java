@@ -2,18 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
+import io.selvedge.model.EnumNames;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.model.Texts;
 import io.selvedge.apply.RolloutObserver.DesiredStateStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.paths.PathHealth;
 import java.io.IOException;
@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -229,8 +228,9 @@ public final class ManifestRollout {
                         .map(each ->
                                 withReasons
                                         ? "%s (%s)".formatted(each.getKey(), each.getValue())
-                                        : each.getKey()).toList();
-return Texts.abbreviate(names, MAX_LISTED_NODES);
+                                        : each.getKey())
+                        .toList();
+        return Texts.abbreviate(names, MAX_LISTED_NODES);
     }
 
     /** A query to the cloud node. */

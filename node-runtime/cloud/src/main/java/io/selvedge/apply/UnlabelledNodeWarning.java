@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -30,7 +30,7 @@ final class UnlabelledNodeWarning {
         if (names.isEmpty()) {
             return List.of();
         }
-        
+
         return List.of(
                 "these nodes have no %s label and are treated as cloud nodes: %s"
                         .formatted(

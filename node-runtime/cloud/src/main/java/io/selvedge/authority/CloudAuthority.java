@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.AuditStatusReader;
@@ -37,6 +36,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;

@@ -220,8 +220,7 @@ final class ClusterSetStoreSync {
                         }
                         var all =
                                 Stream.concat(joined.records().stream(), current.stream())
-                                        .filter(record ->
-                                                needed.contains(record.subject()));
+                                        .filter(record -> needed.contains(record.subject()));
                         return now.with(
                                 new JoinedHostCluster(
                                         joined.name(),
@@ -265,8 +264,7 @@ final class ClusterSetStoreSync {
     }
 
     private static boolean isCurrent(TrustedMemberCluster cluster, SignedRecord record) {
-        return record.decodePayload()
-                        instanceof MemberClusterProfile profile
+        return record.decodePayload() instanceof MemberClusterProfile profile
                 && !profile.left()
                 && cluster.authorities().contains(record.writer())
                 && profile.connectors().equals(cluster.connectors());

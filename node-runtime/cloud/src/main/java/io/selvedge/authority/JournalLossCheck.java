@@ -9,7 +9,6 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.node.RecordLookup;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.List;
@@ -77,8 +76,7 @@ final class JournalLossCheck {
     private void noteSettings(List<SignedRecord> records) {
         for (var record : records) {
             if (record.type().equals(RecordType.FABRIC_SETTINGS)
-                    && record.decodePayload()
-                            instanceof FabricSettings settings) {
+                    && record.decodePayload() instanceof FabricSettings settings) {
                 fabricCidr = settings.fabricCidr();
             }
         }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
@@ -30,7 +29,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.IOException;

@@ -8,7 +8,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.NodeUnknownEndpointTracker;
-import io.selvedge.replication.record.DecodedRecord;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -58,8 +57,7 @@ final class ServiceIntentEnricher {
         if (!resumed) {
             for (var record : lossCheck.storedRecords()) {
                 if (record.type().equals(RecordType.SERVICE_SPEC)
-                        && record.decodePayload()
-                                instanceof ServiceSpec part) {
+                        && record.decodePayload() instanceof ServiceSpec part) {
                     outages.resume(part);
                     if (resumesDerivedServices) {
                         derivedServices.resume(part);

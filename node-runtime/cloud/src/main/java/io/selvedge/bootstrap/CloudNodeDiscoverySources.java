@@ -32,7 +32,6 @@ public record CloudNodeDiscoverySources(
         configured = List.copyOf(configured);
     }
 
-
     SortedSet<IpAddress> all() {
         var all = new TreeSet<>(recorded.get().keySet());
         all.addAll(configured);

@@ -7,7 +7,6 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -84,7 +83,6 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Authorit
     }
 
     private List<NodeGrant> grants() {
-        return host.view().get().nodeGrants()
-                .toList();
+        return host.view().get().nodeGrants().toList();
     }
 }

@@ -47,7 +47,6 @@ record CloudNodeLookup(Supplier<View> currentView) {
     }
 
     private Stream<NodeGrant> all() {
-        return currentView.get().nodeGrants()
-                .filter(grant -> grant.roles().contains(Role.CLOUD));
+        return currentView.get().nodeGrants().filter(grant -> grant.roles().contains(Role.CLOUD));
     }
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.model.Texts;
 import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.file.BoundedFileReader;
@@ -10,6 +9,7 @@ import io.selvedge.file.SecretFile;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.operator.ClusterSetTokenClient;
 import io.selvedge.model.Backoff;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

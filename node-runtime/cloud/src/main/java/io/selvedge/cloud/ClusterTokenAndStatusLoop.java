@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.model.Texts;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.enrollment.ClusterSetInventory;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
@@ -16,12 +15,12 @@ import io.selvedge.kube.operator.ClusterSetTokenClient;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Texts;
 import io.selvedge.node.NodeAuthority;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

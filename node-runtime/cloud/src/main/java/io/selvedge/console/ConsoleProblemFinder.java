@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import io.selvedge.model.Texts;
 import io.selvedge.console.ConsoleProblem.Severity;
 import io.selvedge.console.ConsoleSnapshot.NetworkPartitionRow;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
@@ -13,6 +12,7 @@ import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.diagnostics.PolicyEnforcementGaps;

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeStatistics;
@@ -174,7 +174,6 @@ final class LiveConsoleState implements AutoCloseable {
             auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
         }
     }
-
 
     private synchronized ConsoleState current() {
         var now = sources.clock().instant();

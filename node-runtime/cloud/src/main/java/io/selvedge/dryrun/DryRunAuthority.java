@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.model.Texts;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
@@ -11,8 +10,8 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
@@ -89,9 +88,7 @@ final class DryRunAuthority {
                                     new TreeSet<>()));
             var decoded = new ArrayList<>(nonAuthorityRecords);
             reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
-            return new Result(
-                    View.of(decoded, snapshot.root()),
-                    new TreeSet<>(Texts.of(problems)));
+            return new Result(View.of(decoded, snapshot.root()), new TreeSet<>(Texts.of(problems)));
         } catch (IntentReconciler.NoReplyException | InterruptedException never) {
             throw new IllegalStateException(
                     "internal error: the simulated authority of the dry run did not respond to a"

@@ -2,15 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.EnumNames;
+import io.selvedge.model.Immutable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 

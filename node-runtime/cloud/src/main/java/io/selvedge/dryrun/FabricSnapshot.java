@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
@@ -16,11 +16,9 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**

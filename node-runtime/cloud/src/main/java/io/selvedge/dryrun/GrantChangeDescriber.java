@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.model.Texts;
 import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

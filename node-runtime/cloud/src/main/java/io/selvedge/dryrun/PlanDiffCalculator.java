@@ -148,7 +148,6 @@ final class PlanDiffCalculator {
         return changedScopes;
     }
 
-
     private <R extends HostResource> void compare(
             String part,
             Plan oldPlan,

@@ -46,9 +46,7 @@ public final class ClusterSetInventory {
         this.routes =
                 settings == null
                         ? List.of()
-                        : settings.connectors().keySet().stream()
-                                .map(view::clusterRoutes)
-                                .toList();
+                        : settings.connectors().keySet().stream().map(view::clusterRoutes).toList();
     }
 
     /** Returns all known clusters by name, from the records that a cloud node stores on disk. */

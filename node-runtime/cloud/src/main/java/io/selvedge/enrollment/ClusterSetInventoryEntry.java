@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.explain.TranslatedPrefix;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.replication.trust.ClusterSetView;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -277,8 +277,7 @@ final class ClusterSetJoinRegistrar {
                         || (before != null && before.ranges().translation().translates()))
                 && !profile.members().values().stream()
                         .flatMap(Set::stream)
-                        .allMatch(cidr ->
-                                cidr.isWithin(Cidr.merged(ranges.podCidrs())))) {
+                        .allMatch(cidr -> cidr.isWithin(Cidr.merged(ranges.podCidrs())))) {
             throw new JoinRejectedException(
                     "cluster %s still uses the addresses of its previous membership; run 'selvedge cluster leave' there, then use the same token again"
                             .formatted(request.cluster()));

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinRejectedException;
@@ -14,7 +13,7 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.record.EmbeddedTrustBundleReader;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -135,8 +134,7 @@ record ClusterSetJoinRequest(
                 && verifier.test(profile)
                 && header.subject().equals(MemberClusterProfile.subject(cluster()))
                 && profile.scope().equals(new Scope.OfMemberCluster(cluster()))
-                && profile.decodePayload()
-                        instanceof MemberClusterProfile content
+                && profile.decodePayload() instanceof MemberClusterProfile content
                 && !content.left()
                 && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
                         .trust()
@@ -166,7 +164,6 @@ record ClusterSetJoinRequest(
                 .with("root", root.bytes())
                 .with("profile", profile.bytes());
     }
-
 
     private static SortedSet<Cidr> cidrs(String text) {
         return Stream.of(text.split(",", -1))

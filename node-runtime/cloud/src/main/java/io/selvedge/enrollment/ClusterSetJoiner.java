@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
@@ -19,6 +18,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Sha256;
@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Joins this cluster to the cluster set of a host, and leaves it. An interrupted join can be
@@ -171,7 +170,10 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
             throw new JoinRejectedException(
                     "this cluster is the host of %s, and a host cannot join another cluster set; first run 'selvedge cluster remove' for each member"
                             .formatted(
-                                    Texts.join(", ", state.activeMembers(), JoinedMemberCluster::name)));
+                                    Texts.join(
+                                            ", ",
+                                            state.activeMembers(),
+                                            JoinedMemberCluster::name)));
         }
         var host = state.isMember() ? state.host() : null;
         if (host != null

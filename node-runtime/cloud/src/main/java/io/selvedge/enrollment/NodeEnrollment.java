@@ -9,7 +9,6 @@ import io.selvedge.disk.SecretDirectory;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -17,7 +16,6 @@ import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
@@ -224,8 +222,7 @@ public record NodeEnrollment(
                     && missing.contains(grant.recordKey())
                     && (!grant.isSpare()
                             || SignedRecordFilters.payloads(published, Community.class).stream()
-                                    .filter(each ->
-                                            each.members().contains(record.subject()))
+                                    .filter(each -> each.members().contains(record.subject()))
                                     .map(Community::name)
                                     .toList()
                                     .containsAll(grant.communities()))) {
@@ -370,5 +367,4 @@ public record NodeEnrollment(
                         Collectors.toMap(
                                 NodeGrant::recordKey, Function.identity(), (one, _) -> one));
     }
-
 }

@@ -2,20 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.Immutable;
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.enrollment.NodeInventoryEntry.Stage;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

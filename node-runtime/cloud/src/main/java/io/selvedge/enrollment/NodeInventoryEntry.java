@@ -2,19 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.Immutable;
-import io.selvedge.model.EnumNames;
 import io.selvedge.join.Invitation;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IkeKey;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import java.time.Instant;
-import java.util.Collections;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

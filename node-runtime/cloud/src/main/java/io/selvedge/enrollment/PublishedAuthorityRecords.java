@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
@@ -10,6 +9,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.util.Collection;

@@ -203,9 +203,7 @@ record ServiceImportPlanner(
                     each.address(),
                     grant == null
                             ? new Location("", zone)
-                            : new Location(
-                                    grant.name(),
-                                    zone.isEmpty() ? grant.zone() : zone));
+                            : new Location(grant.name(), zone.isEmpty() ? grant.zone() : zone));
         }
         return locations;
     }

@@ -244,5 +244,4 @@ final class CloudNetworkAssembler {
                                         && !address.isWithin(ranges.cloud())
                                 : address.isWithin(ranges.cloud()));
     }
-
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
@@ -10,6 +9,7 @@ import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NodeSelection;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Texts;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommunityMemberSelector {
     private final InvertedIndex<String, DeclaredObject> nodesByLabel =
-            new InvertedIndex<>(node ->
-                    Texts.of(((OfNode) node).labels().entrySet()));
+            new InvertedIndex<>(node -> Texts.of(((OfNode) node).labels().entrySet()));
 
     /** The selections in effect, by the name of the declared Community. */
     private final Map<String, NodeSelection> selections = new HashMap<>();

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -150,9 +149,7 @@ public sealed interface DeclaredObject {
      * @param tunnels the node's tunnel addresses in the Calico overlay
      */
     record CniMetadata(
-            boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
-        
-    }
+            boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {}
 
     /**
      * The allowed ranges for the host addresses of cloud nodes and of edges. Edge pods can reach a

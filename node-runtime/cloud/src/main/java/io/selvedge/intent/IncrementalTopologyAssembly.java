@@ -169,8 +169,7 @@ final class IncrementalTopologyAssembly {
 
     private boolean isContested(@Nullable DeclaredObject node) {
         return uid(node).stream().anyMatch(contestedUids::contains)
-                || podCidrs(node).stream()
-                        .anyMatch(cidr -> cidr.overlapsAny(contestedCidrs));
+                || podCidrs(node).stream().anyMatch(cidr -> cidr.overlapsAny(contestedCidrs));
     }
 
     /** Returns whether a new uid or pod CIDR of a node is also used by another node. */

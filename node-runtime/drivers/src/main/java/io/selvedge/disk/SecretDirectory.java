@@ -4,12 +4,10 @@ package io.selvedge.disk;
 
 import io.selvedge.file.SecretFile;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
@@ -91,5 +89,4 @@ public record SecretDirectory(Path target) {
         return Objects.requireNonNull(
                 target.toAbsolutePath().getParent(), "the target directory has no parent");
     }
-
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
@@ -12,6 +11,7 @@ import io.selvedge.pki.IkeKeys;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.security.cert.X509Certificate;

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;

@@ -370,10 +370,7 @@ final class AkkaClusterStarter implements AutoCloseable {
                             : state.view().grants();
             for (var node : unprobed.keySet()) {
                 var grant = state.view().nodeGrant(node);
-                var replied =
-                        grant == null
-                                ? null
-                                : replies.lastSeen(grant.fabricAddress(), now);
+                var replied = grant == null ? null : replies.lastSeen(grant.fabricAddress(), now);
                 if (grant != null && replied != null) {
                     lastSeen.putIfAbsent(grant.name(), replied);
                 }
@@ -422,8 +419,10 @@ final class AkkaClusterStarter implements AutoCloseable {
                 updateSeeds(started, latest);
             }
         } catch (IOException unreadable) {
-            LOG.error("failed to start the Akka cluster because the TLS stores cannot be"
-                                    + " read: enroll the node again", unreadable);
+            LOG.error(
+                    "failed to start the Akka cluster because the TLS stores cannot be"
+                            + " read: enroll the node again",
+                    unreadable);
         }
     }
 

@@ -7,7 +7,6 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Scope;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -46,8 +45,7 @@ public record RevocationReceiver(
         if (current == null) {
             return problem(503, "the node is still starting: try again shortly");
         }
-        if (!(record.decodePayload()
-                        instanceof Revocation(var key, _, var owner))
+        if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
                 || owner == null
                 || !record.scope().equals(new Scope.Fabric())
                 || !current.trust().isActiveAuthority(record.writer())

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,13 +22,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge connectivity}, which groups the tests of a cluster's network. */
 @Command(
@@ -184,6 +181,5 @@ public final class ConnectivityCommand extends CommandGroup {
                             image,
                             remote));
         }
-
     }
 }

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,8 +64,7 @@ final class ConnectivityNamespace {
         deleteAbandoned();
         create(
                 "serviceaccounts",
-                KubeObjects.create(
-                        "v1", "ServiceAccount", ProbeKubernetesObjects.ACCOUNT));
+                KubeObjects.create("v1", "ServiceAccount", ProbeKubernetesObjects.ACCOUNT));
         for (var secret : pullSecrets) {
             try {
                 var original =
@@ -125,7 +124,8 @@ final class ConnectivityNamespace {
         if (now.isBefore(lastHeartbeat.plus(HEARTBEAT_INTERVAL))) {
             return;
         }
-        if (!(client.get(path(name)) instanceof ObjectNode namespace) || KubeObjects.isTerminating(namespace)) {
+        if (!(client.get(path(name)) instanceof ObjectNode namespace)
+                || KubeObjects.isTerminating(namespace)) {
             throw new CommandException(
                     ExitCode.FAILED,
                     "the namespace %s was deleted during the test".formatted(name));
@@ -242,11 +242,9 @@ final class ConnectivityNamespace {
         }
     }
 
-
     private Instant serverTime() {
         return createdAt.plusNanos(nanoClock.getAsLong() - createdAtNanos);
     }
-
 
     private static String path(String namespace) {
         return NAMESPACES + "/" + namespace;

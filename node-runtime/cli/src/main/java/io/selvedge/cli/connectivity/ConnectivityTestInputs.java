@@ -2,10 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -172,7 +171,6 @@ record ConnectivityTestInputs(
         return node.at("/spec/unschedulable").asBoolean() ? "it is cordoned" : "";
     }
 
-
     private static List<Tunnel> tunnels(JsonNode status) {
         var tunnels = new ArrayList<Tunnel>();
         for (var tunnel : status.path("tunnels")) {
@@ -203,5 +201,4 @@ record ConnectivityTestInputs(
         }
         return clusters;
     }
-
 }

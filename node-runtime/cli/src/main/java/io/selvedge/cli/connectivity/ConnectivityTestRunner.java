@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +26,6 @@ final class ProbeKubernetesObjects {
     static final String SCRIPT = loadScript();
 
     private ProbeKubernetesObjects() {}
-
 
     static ObjectNode server(
             String name, TestNode host, List<String> pullSecrets, Duration lifetime) {

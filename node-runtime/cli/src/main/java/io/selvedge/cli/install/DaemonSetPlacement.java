@@ -4,12 +4,11 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.client.KubeApiClient;
 
 /** Evaluates whether a DaemonSet runs on a Node, and builds the patch that excludes the edges. */
 record DaemonSetPlacement(JsonNode daemonSet) {
@@ -102,9 +101,6 @@ record DaemonSetPlacement(JsonNode daemonSet) {
                     .formatted(daemonSet.at("/metadata/ownerReferences/0/name").asText(), patch);
         }
         return "kubectl -n %s patch daemonset %s --type=merge -p '%s'"
-                .formatted(
-                        KubeObjects.namespace(daemonSet),
-                        KubeObjects.name(daemonSet),
-                        patch());
+                .formatted(KubeObjects.namespace(daemonSet), KubeObjects.name(daemonSet), patch());
     }
 }

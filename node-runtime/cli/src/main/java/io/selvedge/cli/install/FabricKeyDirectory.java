@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.setup.FirstConnectorSetup;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -54,8 +54,7 @@ record FabricKeyDirectory(Path directory) {
         var cleanup = facts.named("DaemonSet", "uninstall");
         return facts.hasFabricRun()
                 || !facts.keyRecord().isMissingNode()
-                || (KubeObjects.namespace(cleanup).equals("selvedge")
-                        && !isPurging(cleanup));
+                || (KubeObjects.namespace(cleanup).equals("selvedge") && !isPurging(cleanup));
     }
 
     /** Returns whether the chart's DaemonSet {@code uninstall} also deletes the authority. */

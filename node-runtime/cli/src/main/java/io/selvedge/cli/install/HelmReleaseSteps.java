@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import java.io.IOException;
@@ -138,9 +137,7 @@ final class HelmReleaseSteps implements AutoCloseable {
     }
 
     private void renewLease() {
-        var lease =
-                KubeObjects.create(
-                        "coordination.k8s.io/v1", "Lease", "selvedge/" + LEASE);
+        var lease = KubeObjects.create("coordination.k8s.io/v1", "Lease", "selvedge/" + LEASE);
         var microTime = new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
         lease.putObject("spec").put("renewTime", microTime.format(Instant.now()));
         try {
@@ -377,7 +374,8 @@ final class HelmReleaseSteps implements AutoCloseable {
                     out, "started the " + change, "to follow it, run 'selvedge rollout'");
         } else {
             var progress = awaitRollout();
-            CommandResultPrinter.print(out,
+            CommandResultPrinter.print(
+                    out,
                     "finished the %s: %s".formatted(change, progress.summary()),
                     progress.notes());
         }

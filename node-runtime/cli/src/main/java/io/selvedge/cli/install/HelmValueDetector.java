@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
@@ -160,13 +159,11 @@ final class HelmValueDetector {
             return "kubeedge";
         }
         if (nodes.stream()
-                .anyMatch(node ->
-                        KubeObjects.labels(node).has("openyurt.io/is-edge-worker"))) {
+                .anyMatch(node -> KubeObjects.labels(node).has("openyurt.io/is-edge-worker"))) {
             return "openyurt";
         }
         if (nodes.stream()
-                .anyMatch(node ->
-                        KubeObjects.labels(node).has("superedge.io/node-edge"))) {
+                .anyMatch(node -> KubeObjects.labels(node).has("superedge.io/node-edge"))) {
             return "superedge";
         }
         return facts.version().contains("k3s") ? "k3s" : "none";
@@ -226,8 +223,7 @@ final class HelmValueDetector {
         }
         for (var cni : List.of("flannel", "calico")) {
             facts.cniDaemonSets(cni)
-                    .forEach(
-                            set -> values.detect(CNI, cni, "DaemonSet " + KubeObjects.name(set)));
+                    .forEach(set -> values.detect(CNI, cni, "DaemonSet " + KubeObjects.name(set)));
         }
         if (isK3s(framework) && !facts.k3sFlag("flannel-backend").equals("none")) {
             values.detect(CNI, "flannel", "the built-in Flannel of k3s");
@@ -243,8 +239,7 @@ final class HelmValueDetector {
                             .formatted(KubeObjects.name(unsupported.getFirst())));
         } else if (!FabricKeyDirectory.isInCluster(facts)
                 && facts.nodes().stream()
-                        .anyMatch(node ->
-                                !isEdge(node) && KubeObjects.isTrue(node, "Ready"))) {
+                        .anyMatch(node -> !isEdge(node) && KubeObjects.isTrue(node, "Ready"))) {
             // A kubelet is Ready only if its host has a CNI configuration.
             problems.add(
                     "the cloud nodes have a CNI plugin that was not recognized: pass --cni flannel,"
@@ -281,8 +276,7 @@ final class HelmValueDetector {
         values.detect(
                 SERVICE_CIDRS,
                 facts.all("ServiceCIDR").stream()
-                        .flatMap(each ->
-                                KubeObjects.texts(each.at("/spec/cidrs")).stream())
+                        .flatMap(each -> KubeObjects.texts(each.at("/spec/cidrs")).stream())
                         .distinct()
                         .toList(),
                 "the ServiceCIDR objects");
@@ -496,8 +490,7 @@ final class HelmValueDetector {
     private static List<String> publicAddresses(JsonNode node) {
         var declared =
                 KubernetesClusterFacts.split(
-                        KubeObjects.annotation(
-                                node, "fabedge.io/node-public-addresses"));
+                        KubeObjects.annotation(node, "fabedge.io/node-public-addresses"));
         var external = KubernetesClusterFacts.addresses(node, "ExternalIP");
         if (!declared.isEmpty() || !external.isEmpty()) {
             return declared.isEmpty() ? external : declared;
@@ -608,8 +601,7 @@ final class HelmValueDetector {
         var others =
                 cloudNodes().stream()
                         .filter(node ->
-                                !hasCloudRole(node)
-                                        && !labels.containsKey(KubeObjects.name(node)))
+                                !hasCloudRole(node) && !labels.containsKey(KubeObjects.name(node)))
                         .toList();
         var names = others.stream().map(KubeObjects::name).toList();
         var workers =

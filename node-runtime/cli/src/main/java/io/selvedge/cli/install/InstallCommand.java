@@ -4,16 +4,15 @@ package io.selvedge.cli.install;
 
 import static io.selvedge.kube.client.KubeApiClient.JSON;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,13 +20,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge install}, which installs Selvedge in a Kubernetes cluster. */
 @Command(
@@ -153,8 +149,7 @@ public final class InstallCommand extends CliCommand {
             requireSameVersion(release, session.chart());
             if (!options.dryRun.isSet()
                     && !facts.fabric().isMissingNode()
-                    && !KubeObjects.annotation(
-                                    facts.fabric(), "meta.helm.sh/release-name")
+                    && !KubeObjects.annotation(facts.fabric(), "meta.helm.sh/release-name")
                             .equals("selvedge")) {
                 throw new CommandException(
                         ExitCode.FAILED,
@@ -209,8 +204,7 @@ public final class InstallCommand extends CliCommand {
                 session.deploy(values);
             }
             if (clusterToken != null) {
-                var secret =
-                        KubeObjects.create("v1", "Secret", "selvedge/cluster-token");
+                var secret = KubeObjects.create("v1", "Secret", "selvedge/cluster-token");
                 secret.putObject("stringData").put("token", clusterToken.text());
                 session.cluster().apply(secret);
             }
@@ -411,9 +405,7 @@ public final class InstallCommand extends CliCommand {
             var patch = JSON.createObjectNode();
             patch.withObject("/metadata/labels").put(label[0], label[1]);
             cluster.patch(
-                    KubeObjects.create("v1", "Node", each.getKey()),
-                    PatchType.JSON_MERGE,
-                    patch);
+                    KubeObjects.create("v1", "Node", each.getKey()), PatchType.JSON_MERGE, patch);
             session.print("labeled %s %s".formatted(each.getKey(), each.getValue()));
         }
         for (var set : toPatch) {
@@ -494,7 +486,8 @@ public final class InstallCommand extends CliCommand {
                     "restart the pods that ran on the edges before, so that they attach to the new network");
         }
         next.add("to test the network, run 'selvedge connectivity test'");
-        CommandResultPrinter.print(out(),
+        CommandResultPrinter.print(
+                out(),
                 "Selvedge %s is installed as the fabric %s; %s"
                         .formatted(session.chart().appVersion(), plan.name(), state),
                 next);

@@ -2,18 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import static io.selvedge.kube.client.KubeApiClient.JSON;
-
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.ApiKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
@@ -127,8 +124,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                 if (!KubernetesClusterFacts.hostPorts(pod.path("spec")).isEmpty()
                         || PreflightChecks.isFabEdgeConnector(pod)
                         || AgentPod.isMirror(pod)
-                        || KubeObjects.label(pod, "tier")
-                                .equals("control-plane")) {
+                        || KubeObjects.label(pod, "tier").equals("control-plane")) {
                     objects.add(((ObjectNode) pod).put("kind", "Pod"));
                 }
             }
@@ -149,8 +145,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                         "/api/v1/nodes")) {
             objects.addAll(client.list(path));
         }
-        objects.removeIf(
-                each -> KubeObjects.kind(each).equals("Pod") && AgentPod.isMirror(each));
+        objects.removeIf(each -> KubeObjects.kind(each).equals("Pod") && AgentPod.isMirror(each));
         return new KubernetesClusterFacts("", "", "", objects);
     }
 
@@ -173,7 +168,8 @@ record InstallKubernetesClient(KubeApiClient client) {
         var denied = new ArrayList<String>();
         for (var permission : PERMISSIONS) {
             var parts = permission.split("/", -1);
-            var review = KubeObjects.create("authorization.k8s.io/v1", "SelfSubjectAccessReview", "");
+            var review =
+                    KubeObjects.create("authorization.k8s.io/v1", "SelfSubjectAccessReview", "");
             review.withObject("/spec/resourceAttributes")
                     .put("verb", parts[0])
                     .put("group", parts[1])
@@ -203,10 +199,7 @@ record InstallKubernetesClient(KubeApiClient client) {
             requests.add(() -> {
                 var config = get("/api/v1/nodes/" + node + "/proxy/configz").path("kubeletconfig");
                 return config.isObject()
-                        && servers.put(
-                                        node,
-                                        KubeObjects.texts(config.path("clusterDNS")))
-                                == null;
+                        && servers.put(node, KubeObjects.texts(config.path("clusterDNS"))) == null;
             });
         }
         var threads =
@@ -227,7 +220,6 @@ record InstallKubernetesClient(KubeApiClient client) {
     void delete(String path) throws IOException {
         client.delete(path);
     }
-
 
     /** Creates or updates an object with a server-side apply. */
     void apply(JsonNode object) throws IOException {

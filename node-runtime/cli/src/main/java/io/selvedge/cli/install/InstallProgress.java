@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import java.util.ArrayList;
@@ -32,11 +31,9 @@ record InstallProgress(
         var obstacles = obstacles(facts);
         var ready =
                 facts.all("Pod").stream()
+                        .filter(pod -> KubeObjects.labels(pod).has("selvedge.io/placement"))
                         .filter(pod ->
-                                KubeObjects.labels(pod).has("selvedge.io/placement"))
-                        .filter(pod ->
-                                KubeObjects.isTrue(pod, "Ready")
-                                        && !KubeObjects.isTerminating(pod))
+                                KubeObjects.isTrue(pod, "Ready") && !KubeObjects.isTerminating(pod))
                         .map(pod -> pod.at("/spec/nodeName").asText())
                         .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
@@ -80,10 +77,7 @@ record InstallProgress(
 
             return new InstallProgress(true, count, List.of(), notes);
         }
-        if (KubeObjects.condition(fabric, "Accepted")
-                .path("status")
-                .asText()
-                .equals("False")) {
+        if (KubeObjects.condition(fabric, "Accepted").path("status").asText().equals("False")) {
             obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
         }
         return new InstallProgress(false, step, obstacles, notes);
@@ -125,8 +119,7 @@ record InstallProgress(
     /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
     static InstallProgress ofCleanup(KubernetesClusterFacts facts) {
         var set = facts.named("DaemonSet", "uninstall");
-        var generation =
-                KubeObjects.annotation(set, "deprecated.daemonset.template.generation");
+        var generation = KubeObjects.annotation(set, "deprecated.daemonset.template.generation");
         var clean =
                 facts.all("Pod").stream()
                         .filter(pod ->
@@ -161,14 +154,10 @@ record InstallProgress(
     }
 
     private static boolean isJoining(JsonNode fabric) {
-        return !KubeObjects.annotation(fabric, "selvedge.io/cluster-token-secret")
-                        .isEmpty()
+        return !KubeObjects.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
                 && !KubeObjects.isTrue(fabric, "Joined")
                 && !List.of("Left", "Removed")
-                        .contains(
-                                KubeObjects.condition(fabric, "Joined")
-                                        .path("reason")
-                                        .asText());
+                        .contains(KubeObjects.condition(fabric, "Joined").path("reason").asText());
     }
 
     private static boolean hasRole(JsonNode node) {
@@ -181,9 +170,7 @@ record InstallProgress(
     }
 
     private static String message(JsonNode object, String conditionType) {
-        return KubeObjects.condition(object, conditionType)
-                .path("message")
-                .asText("no status yet");
+        return KubeObjects.condition(object, conditionType).path("message").asText("no status yet");
     }
 
     /** Returns the pods that cannot be created, scheduled or started. */
@@ -229,8 +216,7 @@ record InstallProgress(
                     && reported.add(KubeObjects.name(set))) {
                 obstacles.add(
                         "DaemonSet %s cannot create its pods: %s"
-                                .formatted(
-                                        KubeObjects.name(set), event.path("message").asText()));
+                                .formatted(KubeObjects.name(set), event.path("message").asText()));
             }
         }
         return obstacles;

@@ -2,19 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The objects of a cluster from which the installation derives its values and its checks. */
@@ -66,7 +64,10 @@ final class KubernetesClusterFacts {
     List<ObjectNode> nodes() {
         return all("Node").stream()
                 .filter(node ->
-                        KubeObjects.labels(node).path("kubernetes.io/os").asText("linux").equals("linux"))
+                        KubeObjects.labels(node)
+                                .path("kubernetes.io/os")
+                                .asText("linux")
+                                .equals("linux"))
                 .toList();
     }
 
@@ -130,7 +131,9 @@ final class KubernetesClusterFacts {
     List<String> k3sFlagValues(String flag) {
         return nodes().stream()
                 .filter(KubernetesClusterFacts::isControlPlane)
-                .map(node -> ChartValues.parseLeniently(KubeObjects.annotation(node, "k3s.io/node-args")))
+                .map(node ->
+                        ChartValues.parseLeniently(
+                                KubeObjects.annotation(node, "k3s.io/node-args")))
                 .map(words -> flagValues(KubeObjects.texts(words), flag))
                 .filter(values -> !values.isEmpty())
                 .findFirst()
@@ -161,11 +164,6 @@ final class KubernetesClusterFacts {
         return values.isEmpty() ? "" : values.getLast();
     }
 
-
-
-
-
-
     static boolean isControlPlane(JsonNode node) {
         return KubeObjects.labels(node).has("node-role.kubernetes.io/control-plane")
                 || KubeObjects.labels(node).has("node-role.kubernetes.io/master");
@@ -189,7 +187,6 @@ final class KubernetesClusterFacts {
                 .map(port -> port.path("protocol").asText("TCP") + " " + port.path("hostPort"))
                 .toList();
     }
-
 
     /** Splits a comma-separated list, and omits empty entries. */
     static List<String> split(String list) {

@@ -2,17 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge rollout}, which follows the rolling update of Selvedge's pods. */
 @Command(
@@ -36,9 +33,7 @@ public final class PodRolloutCommand extends CliCommand {
         try (var session = new HelmReleaseSteps(options, err())) {
             var _ = new AgentPodClient(session.cluster().client()).fabric();
             var progress = session.awaitRollout();
-            CommandResultPrinter.print(out(),
-                    progress.summary(),
-                    progress.notes());
+            CommandResultPrinter.print(out(), progress.summary(), progress.notes());
         }
         return ExitCode.DONE.code();
     }

@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
@@ -134,8 +133,7 @@ final class PreflightChecks {
     }
 
     private void checkPodSecurity() {
-        var level =
-                KubeObjects.label(facts.named("Namespace", "selvedge"), ENFORCE_LABEL);
+        var level = KubeObjects.label(facts.named("Namespace", "selvedge"), ENFORCE_LABEL);
         if (level.isEmpty() || level.equals("privileged")) {
             pass(
                     "pod-security",
@@ -215,8 +213,7 @@ final class PreflightChecks {
                             KubernetesClusterFacts.cidrs(
                                             KubeObjects.texts(node.at("/spec/podCIDRs")))
                                     .stream()
-                                    .anyMatch(own ->
-                                            !own.isWithin(pods)));
+                                    .anyMatch(own -> !own.isWithin(pods)));
             if (!outside.isEmpty()) {
                 fail(
                         "cidrs",
@@ -228,8 +225,7 @@ final class PreflightChecks {
                     nodeNames(node ->
                             plan.edges().contains(KubeObjects.name(node))
                                     && node.at("/spec/podCIDRs").isEmpty()
-                                    && KubeObjects.annotation(
-                                                    node, NodeManifestParser.SUBNETS)
+                                    && KubeObjects.annotation(node, NodeManifestParser.SUBNETS)
                                             .isEmpty());
             if (!without.isEmpty() && pools.isEmpty()) {
                 fail(
@@ -304,8 +300,7 @@ final class PreflightChecks {
             fail(
                     "ports",
                     "FabEdge manages the edges and uses their IKE ports",
-                    "selvedge migrate prepare --namespace "
-                            + KubeObjects.namespace(operator));
+                    "selvedge migrate prepare --namespace " + KubeObjects.namespace(operator));
         }
         passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
         var addresses = values.list("cluster.connectorPublicAddresses");
@@ -467,8 +462,7 @@ final class PreflightChecks {
         var accepted = new ArrayList<>(List.of(NODE_DNS));
         if (values.get("dns.redirectKubeDNS").asBoolean(true)) {
             accepted.addAll(
-                    KubeObjects.texts(
-                            facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
+                    KubeObjects.texts(facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
         }
         var wrong = new ArrayList<String>();
         var unknown = new ArrayList<String>();
@@ -554,10 +548,7 @@ final class PreflightChecks {
 
     /** A Node without a CNI plugin reports Ready=False, so only Unknown means offline. */
     static boolean isOffline(JsonNode node) {
-        return KubeObjects.condition(node, "Ready")
-                .path("status")
-                .asText()
-                .equals("Unknown");
+        return KubeObjects.condition(node, "Ready").path("status").asText().equals("Unknown");
     }
 
     private SortedSet<String> nodeNames(Predicate<JsonNode> test) {

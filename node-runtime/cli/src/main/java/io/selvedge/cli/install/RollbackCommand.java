@@ -6,13 +6,10 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.model.RolloutState;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge rollback}, which restores a revision of the Helm release. */
 @Command(
@@ -30,7 +27,7 @@ public final class RollbackCommand extends CliCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        
+
         try (var session = new HelmReleaseSteps(options, err())) {
             var release = session.readRelease();
             var operator =

@@ -2,28 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.cli.support.CliCommand;
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.setup.NodeMetadataCleanup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge uninstall}, which removes Selvedge from a cluster and its hosts. */
 @Command(
@@ -65,7 +61,7 @@ public final class UninstallCommand extends CliCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        
+
         try (var session = new HelmReleaseSteps(options, err())) {
             var cluster = session.cluster();
             var release = cluster.readRelease();
@@ -88,7 +84,8 @@ public final class UninstallCommand extends CliCommand {
                 if (purge && FabricKeyDirectory.isInCluster(facts)) {
                     throw purgeFailure(facts, facts.keyRecord().path("node").asText());
                 }
-                return done("the cluster %s has no Helm release of Selvedge; nothing was changed"
+                return done(
+                        "the cluster %s has no Helm release of Selvedge; nothing was changed"
                                 .formatted(facts.server()));
             }
             var action =
@@ -175,9 +172,8 @@ public final class UninstallCommand extends CliCommand {
                     "any objects for the Services of other clusters; to delete them: kubectl delete services,endpointslices,globalservices,serviceimports -A -l app.kubernetes.io/managed-by=selvedge-imports");
             remains.add(
                     "any node affinity that keeps the CNI plugin or kube-proxy off the edges; the edges need a CNI plugin again");
-            CommandResultPrinter.print(out(),
-                    "uninstalled Selvedge; the following remains:",
-                    remains);
+            CommandResultPrinter.print(
+                    out(), "uninstalled Selvedge; the following remains:", remains);
         }
         return ExitCode.DONE.code();
     }
@@ -194,14 +190,11 @@ public final class UninstallCommand extends CliCommand {
     /** Rejects a fabric that would continue to run, because no Helm release contains it. */
     static void requireOwnFabric(KubernetesClusterFacts facts, HelmRelease release) {
         var fabric = facts.fabric();
-        if (release.exists()
-                || fabric.isMissingNode()
-                || KubeObjects.isTerminating(fabric)) {
+        if (release.exists() || fabric.isMissingNode() || KubeObjects.isTerminating(fabric)) {
             return;
         }
         boolean isInterrupted =
-                KubeObjects.annotation(fabric, "meta.helm.sh/release-name")
-                        .equals("selvedge");
+                KubeObjects.annotation(fabric, "meta.helm.sh/release-name").equals("selvedge");
         throw new CommandException(
                 ExitCode.FAILED,
                 "the Fabric %s does not belong to a Helm release named selvedge, and nothing was changed: %s"
@@ -216,8 +209,7 @@ public final class UninstallCommand extends CliCommand {
     static CommandException purgeFailure(KubernetesClusterFacts facts, String authorityNode) {
         var hosts = new TreeSet<>(List.of(authorityNode));
         facts.nodes().stream()
-                .filter(node ->
-                        KubeObjects.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
+                .filter(node -> KubeObjects.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
                 .forEach(node -> hosts.add(KubeObjects.name(node)));
         return new CommandException(
                 ExitCode.FAILED,

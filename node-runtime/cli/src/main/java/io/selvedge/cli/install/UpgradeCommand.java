@@ -6,11 +6,8 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge upgrade}, which upgrades the Helm release and retains its values. */
 @Command(
@@ -28,7 +25,7 @@ public final class UpgradeCommand extends CliCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        
+
         try (var session = new HelmReleaseSteps(options, err())) {
             var release = session.readRelease();
             var installed = release.requireDeployed();

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.kube;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -14,14 +14,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Base class of the commands that save and restore the files of the authority's pod. */
 public abstract sealed class PodBackupCommand extends CliCommand {
@@ -81,7 +78,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
         @Override
         int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages)
                 throws IOException {
-            
+
             var content = "the keys, authority and journal of %s to %s".formatted(pod.node(), file);
             if (dryRun.isSet()) {
                 return dryRun.report(out(), "would save " + content);
@@ -94,7 +91,8 @@ public abstract sealed class PodBackupCommand extends CliCommand {
                                 .getBytes(StandardCharsets.UTF_8));
                 return ExitCode.FAILED.code();
             }
-            return done("saved " + content,
+            return done(
+                    "saved " + content,
                     "keep the file secret: it contains private keys",
                     "to restore it, run: selvedge restore " + file);
         }
@@ -139,12 +137,13 @@ public abstract sealed class PodBackupCommand extends CliCommand {
                         "%s is not a file; specify a file that 'selvedge backup' created"
                                 .formatted(file));
             }
-            
+
             if (dryRun.isSet()) {
                 int code = pods.exec(pod, List.of("bash", "-ec", CHECK), messages, messages);
                 return code != 0
                         ? code
-                        : dryRun.report(out(), "would restore %s on %s".formatted(file, pod.node()));
+                        : dryRun.report(
+                                out(), "would restore %s on %s".formatted(file, pod.node()));
             }
             try (var tar = Files.newInputStream(file)) {
                 var command = List.of("bash", "-ec", CHECK + SCRIPT);

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import java.util.ArrayList;
 import java.util.List;
 

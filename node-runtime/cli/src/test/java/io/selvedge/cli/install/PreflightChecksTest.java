@@ -4,8 +4,7 @@ package io.selvedge.cli.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.kube.client.KubeObjects;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteCidrLimits;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +17,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -162,9 +161,7 @@ public final class ClusterSetRangeAssigner {
     }
 
     private static Rejected overlap(SortedSet<String> overlaps, String fix) {
-        return new Rejected(
-                Texts.first(overlaps, MAX_LISTED_OVERLAPS),
-                fix);
+        return new Rejected(Texts.first(overlaps, MAX_LISTED_OVERLAPS), fix);
     }
 
     private Result translate() {

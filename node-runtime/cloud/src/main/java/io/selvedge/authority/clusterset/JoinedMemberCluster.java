@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;

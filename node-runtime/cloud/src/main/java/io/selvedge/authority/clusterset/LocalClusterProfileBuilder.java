@@ -41,7 +41,7 @@ public final class LocalClusterProfileBuilder {
     public static SortedSet<RecordPublicKey> trustWriters(View view) {
         return view.stored(new Scope.Fabric()).stream()
                 .filter(record -> isEmbedded(view, record))
-                .map(record -> record.writer())
+                .map(DecodedRecord::writer)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -96,9 +96,7 @@ public final class LocalClusterProfileBuilder {
         var pods = new TreeMap<String, SortedSet<Cidr>>();
         members.forEach(member -> pods.put(member, new TreeSet<>()));
         var settings = view.fabricSettings();
-        var cloud =
-                new ArrayList<Cidr>(
-                        settings == null ? List.of() : settings.cloud().pods());
+        var cloud = new ArrayList<Cidr>(settings == null ? List.of() : settings.cloud().pods());
         for (var trusted : view.grants().values()) {
             var grant = trusted.payload();
             if (!grant.isEdge()) {
@@ -143,8 +141,7 @@ public final class LocalClusterProfileBuilder {
         var scope = new Scope.OfMemberCluster(cluster);
         var previous =
                 view.stored(scope).stream()
-                        .filter(record ->
-                                record.writer().equals(authority.key())
+                        .filter(DecodedRecord::writer.equals(authority.key())
                                         && record.payload() instanceof MemberClusterProfile)
                         .max(Comparator.comparing(record -> record.header().version()))
                         .orElse(null);
@@ -170,9 +167,7 @@ public final class LocalClusterProfileBuilder {
                 .forEach((node, addresses) -> {
                     var grant = view.nodeGrant(node);
                     if (grant != null && grant.isConnector()) {
-                        byAddress.put(
-                                grant.fabricAddress(),
-                                Map.entry(grant, addresses));
+                        byAddress.put(grant.fabricAddress(), Map.entry(grant, addresses));
                     }
                 });
         var offsets = new HashSet<Integer>();

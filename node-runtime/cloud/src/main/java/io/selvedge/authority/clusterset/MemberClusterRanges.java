@@ -2,15 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.Immutable;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Payload;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -164,9 +163,7 @@ public record MemberClusterRanges(
     public SortedSet<Cidr> unrouted(SortedSet<Cidr> declared) {
         var unrouted = new TreeSet<>(declared);
         var pods = realPodCidrs();
-        unrouted.removeIf(cidr ->
-                !cidr.overlapsAny(reservedCidrs)
-                        || cidr.overlapsAny(pods));
+        unrouted.removeIf(cidr -> !cidr.overlapsAny(reservedCidrs) || cidr.overlapsAny(pods));
         return unrouted;
     }
 

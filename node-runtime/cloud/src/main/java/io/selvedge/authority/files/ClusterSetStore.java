@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
-import io.selvedge.model.Texts;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
@@ -16,6 +15,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
@@ -26,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -344,5 +343,4 @@ public record ClusterSetStore(Path directory) {
         }
         return value.strip();
     }
-
 }

@@ -2,21 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
-import io.selvedge.model.Texts;
-import io.selvedge.model.Immutable;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.IkeKey;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.Collections;
 import java.util.Properties;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,10 +61,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
                     "record-key=%s\nike-key=%s\n".formatted(keys.recordKey().hex(), keys.ikeKey()));
         }
         if (!revoked.isEmpty()) {
-            text.append(
-                    "revoked=%s\n"
-                            .formatted(
-                                    Texts.join(",", revoked, RecordPublicKey::hex)));
+            text.append("revoked=%s\n".formatted(Texts.join(",", revoked, RecordPublicKey::hex)));
         }
         return text.toString();
     }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
-import io.selvedge.model.Texts;
 import akka.actor.ActorSystem;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.RebuiltJournal;
@@ -21,9 +20,11 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -309,7 +310,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         var writers =
                 SignedRecordFilters.decoded(storedRecords).stream()
                         .filter(decoded -> decoded.payload() instanceof FabricSettings)
-                        .map(decoded -> decoded.writer())
+                        .map(DecodedRecord::writer)
                         .collect(Collectors.toSet());
         var known = activeAuthorities.stream().filter(writers::contains).toList();
         if (Files.exists(location.key())) {

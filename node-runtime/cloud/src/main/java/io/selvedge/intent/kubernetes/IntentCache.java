@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -14,6 +13,7 @@ import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.ObjectCache.SuspiciousChange;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Texts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

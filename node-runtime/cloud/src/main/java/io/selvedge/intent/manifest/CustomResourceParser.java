@@ -58,7 +58,7 @@ final class CustomResourceParser {
     static DeclaredObject community(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.section("spec");
-var selection = selection(spec);
+        var selection = selection(spec);
         var members = new ArrayList<ValueWithLocation<String>>();
         for (var member : spec.items("members")) {
             String text = member.text();
@@ -92,10 +92,7 @@ var selection = selection(spec);
                 ? NodeSelection.NONE
                 : new NodeSelection(
                         LabelAndSelectorParser.selector(selector),
-                        splitBy == null
-                                ? ""
-                                : LabelAndSelectorParser.key(
-                                        splitBy.locatedText()));
+                        splitBy == null ? "" : LabelAndSelectorParser.key(splitBy.locatedText()));
     }
 
     /**
@@ -135,13 +132,16 @@ var selection = selection(spec);
      */
     static DeclaredObject cluster(YamlField document) throws ManifestException {
         var name = name(document);
-        var spec = document.section("spec").allowOnly(Set.of(
-                            "cidrs",
-                            "exportNamespaces",
-                            "translateCIDRs",
-                            "token",
-                            "endpoints",
-                            "endPoints"));
+        var spec =
+                document.section("spec")
+                        .allowOnly(
+                                Set.of(
+                                        "cidrs",
+                                        "exportNamespaces",
+                                        "translateCIDRs",
+                                        "token",
+                                        "endpoints",
+                                        "endPoints"));
         var cidrs = spec.find("cidrs");
         var limit = spec.find("exportNamespaces");
         var namespaces = new TreeSet<String>();
@@ -212,11 +212,10 @@ var selection = selection(spec);
         var workloads = spec.unrecorded().find("workloads");
         if (workloads != null && !fromKubernetes) {
             onIgnored.accept(
-                    workloads
-                            .warning(
-                                    "is ignored, because the operator runs only if the"
-                                            + " authority reads from Kubernetes",
-                                    "remove the field"));
+                    workloads.warning(
+                            "is ignored, because the operator runs only if the"
+                                    + " authority reads from Kubernetes",
+                            "remove the field"));
         }
         var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
         var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
@@ -284,10 +283,7 @@ var selection = selection(spec);
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {
-        return field == null
-                ? ""
-                : ManifestValueParser.labelValue(
-                        field.locatedText());
+        return field == null ? "" : ManifestValueParser.labelValue(field.locatedText());
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestException {
@@ -406,5 +402,4 @@ var selection = selection(spec);
                 .allowOnly(METADATA_FIELDS)
                 .get("name", "name: ...");
     }
-
 }

@@ -2,16 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.model.Texts;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Translates the Service annotations with which edge frameworks restrict traffic to nearby pods.
@@ -55,14 +54,14 @@ final class EdgeFrameworkTopologyParser {
             if (!LEVELS.keySet().containsAll(keys)) {
                 onIgnored.accept(
                         field.warning(
-                                        "refers to a group of nodes that Selvedge does not know, so"
-                                                + " Selvedge uses the client's site instead",
-                                        ("give the nodes of each group the same %s label, and"
-                                                        + " confirm with the annotation %s: %s")
-                                                .formatted(
-                                                        NodeIntent.SITE,
-                                                        ServiceManifestParser.NEAREST,
-                                                        Texts.join(",", levels))));
+                                "refers to a group of nodes that Selvedge does not know, so"
+                                        + " Selvedge uses the client's site instead",
+                                ("give the nodes of each group the same %s label, and"
+                                                + " confirm with the annotation %s: %s")
+                                        .formatted(
+                                                NodeIntent.SITE,
+                                                ServiceManifestParser.NEAREST,
+                                                Texts.join(",", levels))));
             }
             return levels.isEmpty() || levels.getFirst() == TopologyLevel.ALL
                     ? List.of()

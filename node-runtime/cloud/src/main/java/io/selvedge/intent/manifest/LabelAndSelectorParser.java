@@ -79,9 +79,7 @@ final class LabelAndSelectorParser {
         var operator = ManifestValueParser.choice(item.get("operator", "operator: In"), OPERATORS);
         var values = new TreeSet<String>();
         for (var value : item.items("values")) {
-            values.add(
-                    ManifestValueParser.labelValue(
-                            value.locatedText()));
+            values.add(ManifestValueParser.labelValue(value.locatedText()));
         }
         if (values.isEmpty() == (operator == Operator.IN || operator == Operator.NOT_IN)) {
             throw item.fault(
@@ -91,7 +89,6 @@ final class LabelAndSelectorParser {
                                     values.isEmpty() ? "needs values" : "takes no values"),
                     "use In or NotIn with values, and Exists or DoesNotExist without values");
         }
-        return new Requirement(
-                key(key.locatedText()), operator, values);
+        return new Requirement(key(key.locatedText()), operator, values);
     }
 }

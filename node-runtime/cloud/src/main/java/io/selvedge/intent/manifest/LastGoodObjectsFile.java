@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.json.JsonCodec;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -189,8 +189,7 @@ public final class LastGoodObjectsFile {
     private static String line(String changes, @Nullable Map<String, List<IpAddress>> hosts) {
         var texts = new TreeMap<String, List<String>>();
         if (hosts != null) {
-            hosts.forEach(
-                    (name, all) -> texts.put(name, Texts.of(all)));
+            hosts.forEach((name, all) -> texts.put(name, Texts.of(all)));
         }
         return "{\"changes\":["
                 + changes

@@ -106,7 +106,8 @@ public final class NodeManifestParser {
                         annotated,
                         annotated
                                 ? List.copyOf(
-                                        ValueWithLocation.values(podCidrs(document.section("spec"))))
+                                        ValueWithLocation.values(
+                                                podCidrs(document.section("spec"))))
                                 : List.of(),
                         firstOfEachFamily(tunnels));
         return new DeclaredObject.OfNode(
@@ -121,7 +122,7 @@ public final class NodeManifestParser {
     }
 
     private static boolean isReadinessUnknown(YamlField status) throws ManifestException {
-        for (var item :  status.items("conditions")) {
+        for (var item : status.items("conditions")) {
             if (item.text("type").equals("Ready")) {
                 // In a hand-written manifest, an unquoted True or False is a YAML boolean.
                 var value = item.find("status");
@@ -165,10 +166,9 @@ public final class NodeManifestParser {
         return label != null && !label.value().equals("true");
     }
 
-    private static List<IpAddress> internalAddresses(YamlField status)
-            throws ManifestException {
+    private static List<IpAddress> internalAddresses(YamlField status) throws ManifestException {
         var texts = new ArrayList<String>();
-        for (var item :  status.items("addresses")) {
+        for (var item : status.items("addresses")) {
             if (item.text("type").equals(INTERNAL)) {
                 texts.add(item.text("address"));
             }
@@ -192,10 +192,7 @@ public final class NodeManifestParser {
 
     private static String uid(YamlField metadata) throws ManifestException {
         var uid = metadata.find("uid");
-        return uid == null
-                ? ""
-                : ManifestValueParser.labelValue(
-                        uid.locatedText());
+        return uid == null ? "" : ManifestValueParser.labelValue(uid.locatedText());
     }
 
     private static SortedSet<Role> roles(YamlField.ReadTrackingStringMap labels)
@@ -250,10 +247,9 @@ public final class NodeManifestParser {
      * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs
      * from the Fabric's pod pools.
      */
-    private static List<ValueWithLocation<Cidr>> podCidrs(YamlField spec)
-            throws ManifestException {
-        var single =  spec.find("podCIDR");
-        var list =  spec.find("podCIDRs");
+    private static List<ValueWithLocation<Cidr>> podCidrs(YamlField spec) throws ManifestException {
+        var single = spec.find("podCIDR");
+        var list = spec.find("podCIDRs");
         if (single == null) {
             return list == null ? List.of() : nonEmptyCidrs(list);
         }

@@ -64,7 +64,7 @@ public final class PodManifestParser {
                         uid(metadata),
                         LabelAndSelectorParser.labels(metadata, "labels"),
                         ports(spec),
-                         addresses(status));
+                        addresses(status));
         var manifest = document.usedManifest();
         if (!PolicySizeLimit.canStore(pod.labels(), pod.ports())) {
             pod = pod.asOversized();
@@ -116,9 +116,7 @@ public final class PodManifestParser {
         }
         var addresses = new ArrayList<IpAddress>();
         for (var field : fields) {
-            addresses.add(
-                    ManifestValueParser.address(
-                            field.locatedText()));
+            addresses.add(ManifestValueParser.address(field.locatedText()));
         }
         if (addresses.stream().map(IpAddress::isV6).distinct().count() < addresses.size()) {
             throw fields.getLast()

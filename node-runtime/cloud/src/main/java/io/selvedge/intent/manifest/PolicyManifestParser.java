@@ -456,7 +456,6 @@ final class PolicyManifestParser {
                 ruleName.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}\\uFEFF]", " "), action, peers, ports);
     }
 
-
     private List<Peer> clusterPeers(YamlField peer, Direction direction, Action action)
             throws ManifestException {
         var fields = peer.fields().sequencedKeySet();
@@ -478,13 +477,13 @@ final class PolicyManifestParser {
         }
         warnings.add(
                 peer.warning(
-                                "the peer type '%s' is not supported, so %s"
-                                        .formatted(
-                                                field,
-                                                action == Action.ACCEPT
-                                                        ? "this peer matches nothing"
-                                                        : "this rule denies all traffic"),
-                                "use namespaces, pods or, for egress, networks"));
+                        "the peer type '%s' is not supported, so %s"
+                                .formatted(
+                                        field,
+                                        action == Action.ACCEPT
+                                                ? "this peer matches nothing"
+                                                : "this rule denies all traffic"),
+                        "use namespaces, pods or, for egress, networks"));
         return List.of(
                 new Peer.UnsupportedPeer(FIELD_NAME.matcher(field).matches() ? field : "unknown"));
     }

@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The public addresses of a node, parsed from a comma-separated list of IP addresses and host
@@ -87,7 +86,6 @@ record PublicAddresses(List<IpAddress> addresses, List<ValueWithLocation<String>
     boolean isEmpty() {
         return addresses.isEmpty() && hosts.isEmpty();
     }
-
 
     private static List<HostAndPort> split(List<ValueWithLocation<String>> texts)
             throws ManifestException {

@@ -28,18 +28,18 @@ final class ServiceExportParser {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");
         var spec = document.section("spec").allowOnly(Set.of(LABELS, ANNOTATIONS));
-var labels = LabelAndSelectorParser.labels(spec, LABELS);
-var annotations = new TreeMap<String, String>();
-spec.texts(ANNOTATIONS).forEach((key, value) -> annotations.put(key, value.value()));
-checkKeys(spec, LABELS);
-checkKeys(spec, ANNOTATIONS);
-int size = ServiceExportSettings.size(labels) + ServiceExportSettings.size(annotations);
-if (size > ServiceExportSettings.MAX_METADATA_BYTES) {
-throw spec.fault(
-                        "the exported labels and annotations have %d bytes, and the limit is %d"
-                                .formatted(size, ServiceExportSettings.MAX_METADATA_BYTES),
-                        "export fewer or shorter labels and annotations");
-}
+        var labels = LabelAndSelectorParser.labels(spec, LABELS);
+        var annotations = new TreeMap<String, String>();
+        spec.texts(ANNOTATIONS).forEach((key, value) -> annotations.put(key, value.value()));
+        checkKeys(spec, LABELS);
+        checkKeys(spec, ANNOTATIONS);
+        int size = ServiceExportSettings.size(labels) + ServiceExportSettings.size(annotations);
+        if (size > ServiceExportSettings.MAX_METADATA_BYTES) {
+            throw spec.fault(
+                    "the exported labels and annotations have %d bytes, and the limit is %d"
+                            .formatted(size, ServiceExportSettings.MAX_METADATA_BYTES),
+                    "export fewer or shorter labels and annotations");
+        }
         return new OfServiceExport(
                 UnvalidatedManifestObject.namespace(metadata)
                         + "/"

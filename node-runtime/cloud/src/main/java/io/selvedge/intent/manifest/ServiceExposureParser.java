@@ -41,7 +41,7 @@ final class ServiceExposureParser {
         var vips = new TreeSet<IpAddress>();
         var proxies = new TreeSet<IpAddress>();
         var balancer = document.section("status").section("loadBalancer");
-        for (var ingress :  balancer.items("ingress")) {
+        for (var ingress : balancer.items("ingress")) {
             var ip = ingress.find("ip");
             if (ip != null && !ip.text().isEmpty() && isLoadBalancer(spec, ip, onIgnored)) {
                 switch (ingress.text("ipMode")) {
@@ -50,8 +50,8 @@ final class ServiceExposureParser {
                     default ->
                             onIgnored.accept(
                                     ingress.warning(
-                                                    "is not served because its ipMode is unknown",
-                                                    "use VIP or Proxy"));
+                                            "is not served because its ipMode is unknown",
+                                            "use VIP or Proxy"));
                 }
             }
         }
@@ -77,8 +77,8 @@ final class ServiceExposureParser {
         if (!matches) {
             onIgnored.accept(
                     field.warning(
-                                    "is ignored because the Service is not a load balancer",
-                                    "set type: LoadBalancer, or remove the field"));
+                            "is ignored because the Service is not a load balancer",
+                            "set type: LoadBalancer, or remove the field"));
         }
         return matches;
     }
@@ -86,9 +86,7 @@ final class ServiceExposureParser {
     private static void addAddress(
             YamlField field, SortedSet<IpAddress> addresses, Consumer<ManifestError> onIgnored) {
         try {
-            addresses.add(
-                    ManifestValueParser.address(
-                            field.locatedText()));
+            addresses.add(ManifestValueParser.address(field.locatedText()));
         } catch (ManifestException invalid) {
             onIgnored.accept(invalid.error().as(ManifestError.Category.WARNING));
         }
@@ -114,8 +112,8 @@ final class ServiceExposureParser {
             if (range == null) {
                 onIgnored.accept(
                         field.warning(
-                                        "is not a CIDR, so no load balancer address is served",
-                                        "use a form such as 192.0.2.0/24"));
+                                "is not a CIDR, so no load balancer address is served",
+                                "use a form such as 192.0.2.0/24"));
                 return null;
             }
             ranges.add(range);
@@ -163,8 +161,8 @@ final class ServiceExposureParser {
         if (!spec.text("externalTrafficPolicy").equals("Local")) {
             onIgnored.accept(
                     port.warning(
-                                    "is ignored because the external traffic policy is Cluster",
-                                    "set externalTrafficPolicy: Local, or remove the field"));
+                            "is ignored because the external traffic policy is Cluster",
+                            "set externalTrafficPolicy: Local, or remove the field"));
             return 0;
         }
         return ServiceManifestParser.number(port, ServiceManifestParser.PORT_MAX);

@@ -21,7 +21,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Parses Kubernetes {@code Service}, {@code EndpointSlice} and {@code ServiceCIDR} objects. Fields
@@ -137,7 +136,7 @@ final class ServiceManifestParser {
      */
     private static boolean hasAutomaticHints(YamlField metadata) throws ManifestException {
         var annotations = metadata.section("annotations");
-        
+
         var legacy = annotations.text("service.kubernetes.io/topology-aware-hints");
         return (legacy.isEmpty() ? annotations.text(TOPOLOGY_MODE) : legacy)
                 .equalsIgnoreCase("auto");
@@ -146,12 +145,12 @@ final class ServiceManifestParser {
     private static boolean isGlobal(YamlField metadata, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var labels = metadata.section("labels");
-var label = labels.find(GLOBAL);
+        var label = labels.find(GLOBAL);
         if (label != null && !List.of("true", "false").contains(label.text())) {
             onIgnored.accept(
                     label.warning(
-                                    "has no effect, because its value is not 'true'",
-                                    "set the value to \"true\", or remove the label"));
+                            "has no effect, because its value is not 'true'",
+                            "set the value to \"true\", or remove the label"));
         }
         return labels.text(GLOBAL).equals("true");
     }
@@ -206,9 +205,7 @@ var label = labels.find(GLOBAL);
             if (field.text().equals(HEADLESS)) {
                 continue;
             }
-            var address =
-                    ManifestValueParser.address(
-                            field.locatedText());
+            var address = ManifestValueParser.address(field.locatedText());
             if (addresses.stream().anyMatch(other -> other.value().hasFamilyOf(address))) {
                 throw field.fault(
                         "is a second address of the same IP family",
@@ -244,7 +241,8 @@ var label = labels.find(GLOBAL);
         if (!affinity.text().equals("ClientIP")) {
             throw affinity.fault("is not a valid session affinity", "use ClientIP or None");
         }
-        var seconds = spec.section("sessionAffinityConfig").section("clientIP").find("timeoutSeconds");
+        var seconds =
+                spec.section("sessionAffinityConfig").section("clientIP").find("timeoutSeconds");
         return seconds == null ? DEFAULT_AFFINITY_SECONDS : number(seconds, AFFINITY_SECONDS_MAX);
     }
 
@@ -318,9 +316,7 @@ var label = labels.find(GLOBAL);
     }
 
     private static IpAddress address(YamlField field) throws ManifestException {
-        var address =
-                ManifestValueParser.address(
-                        field.locatedText());
+        var address = ManifestValueParser.address(field.locatedText());
         if (!address.isRoutable()) {
             throw field.fault(
                     address
@@ -335,15 +331,14 @@ var label = labels.find(GLOBAL);
             throws ManifestException {
         var conditions = endpoint.section("conditions");
         var condition =
-                 conditions.flag("ready", true)
+                conditions.flag("ready", true)
                         ? EndpointCondition.READY
                         : conditions.flag("serving", true) && conditions.flag("terminating", false)
                                 ? EndpointCondition.DRAINING
                                 : EndpointCondition.UNREADY;
         var hints = endpoint.section("hints");
         var flags = new TreeSet<ServiceSpec.EndpointFlag>();
-        if ( condition == EndpointCondition.UNREADY
-                && conditions.flag("terminating", false)) {
+        if (condition == EndpointCondition.UNREADY && conditions.flag("terminating", false)) {
             flags.add(ServiceSpec.EndpointFlag.TERMINATING);
         }
         return new ServiceSpec.PodAttributes(
@@ -356,10 +351,9 @@ var label = labels.find(GLOBAL);
                 flags);
     }
 
-    private static List<String> names(YamlField hints, String kind)
-            throws ManifestException {
+    private static List<String> names(YamlField hints, String kind) throws ManifestException {
         var names = new ArrayList<String>();
-        for (var hint :  hints.items(kind)) {
+        for (var hint : hints.items(kind)) {
             names.add(hint.get("name", "name: a").text());
         }
         return names;

@@ -6,7 +6,6 @@ import io.selvedge.intent.ManifestError;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the fields and values of Services and EndpointSlices that have no effect in Selvedge,
@@ -86,8 +85,8 @@ final class UnsupportedServiceFields {
             if (port.find("port") == null) {
                 onIgnored.accept(
                         port.warning(
-                                        "is ignored because it has no port number",
-                                        "list each port with its number"));
+                                "is ignored because it has no port number",
+                                "list each port with its number"));
             }
         }
         for (var endpoint : slice.items("endpoints")) {
@@ -98,7 +97,7 @@ final class UnsupportedServiceFields {
     }
 
     private void fields(YamlField parent, Set<String> known) throws ManifestException {
-        if ( reported) {
+        if (reported) {
             return;
         }
         for (var field : parent.fields().entrySet()) {
@@ -118,8 +117,8 @@ final class UnsupportedServiceFields {
         if (field != null && !field.text().isEmpty() && !known.contains(field.text())) {
             onIgnored.accept(
                     field.warning(
-                                    "'%s' is not implemented by Selvedge".formatted(field.text()),
-                                    "use one of " + String.join(", ", known)));
+                            "'%s' is not implemented by Selvedge".formatted(field.text()),
+                            "use one of " + String.join(", ", known)));
         }
     }
 }

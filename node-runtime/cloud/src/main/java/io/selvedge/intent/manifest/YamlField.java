@@ -420,7 +420,6 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
             }
             return value;
         }
-
     }
 
     private boolean isNull() {

@@ -24,6 +24,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.fabric8.kubernetes.client.utils.ApiVersionUtil;
 import io.selvedge.intent.ApiKind;
+import io.selvedge.intent.KubeObjects;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
@@ -254,7 +255,6 @@ public final class KubeApiClient implements AutoCloseable {
     public void delete(String path) throws IOException {
         var _ = send("DELETE", path, null);
     }
-
 
     @Override
     public String toString() {

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.client;
 
-import io.selvedge.model.Texts;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.ConnectException;
@@ -127,10 +127,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
     /** Describes the root cause of a failed request for users. */
     public static String describe(Throwable failed) {
         var cause = failed.getCause();
-        var message =
-                cause != null
-                        ? describe(cause)
-                        : Texts.message(failed);
+        var message = cause != null ? describe(cause) : Texts.message(failed);
         return switch (failed) {
             case ConnectException _ -> "failed to connect";
             case HttpConnectTimeoutException _ -> "failed to connect: timed out";

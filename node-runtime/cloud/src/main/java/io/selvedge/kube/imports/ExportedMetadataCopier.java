@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.imports.PlannedServiceImport;
+import io.selvedge.intent.KubeObjects;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.kube.client.KubeObjects;
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -13,9 +11,11 @@ import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.ImportedGlobalService.Exporter;
 import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.intent.KubeObjects;
 import java.util.Comparator;
 
 /** Identifies a Kubernetes object that is written for global services. */

@@ -4,12 +4,12 @@ package io.selvedge.kube.imports;
 
 import static io.selvedge.kube.imports.GlobalServiceObjects.version;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.imports.ImportReconcileQueue.Priority;
 import io.selvedge.kube.model.DesiredFieldMerger;

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -13,6 +12,7 @@ import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.intent.ApiKind;
 import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
@@ -262,8 +262,7 @@ public final class KubeImportWriter implements AutoCloseable {
                 (object, deleted) ->
                         reconciler.observeNamespace(
                                 KubeObjects.name(object),
-                                !deleted
-                                        && !KubeObjects.isTerminating(object)));
+                                !deleted && !KubeObjects.isTerminating(object)));
         idleUntil = Long.MAX_VALUE;
         return next;
     }

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.kube.client.KubeApiClient;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.kube.client.KubeApiClient;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * first object of each kind serves as the compression dictionary (RFC 1951). Not thread-safe.
  */
 final class SerializedKubeObjectMap {
-    
 
     private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
     private final Map<ImportObjectKind, byte[]> dictionaries =

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

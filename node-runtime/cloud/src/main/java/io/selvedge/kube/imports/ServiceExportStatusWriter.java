@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -18,6 +17,7 @@ import io.selvedge.kube.model.DesiredFieldMerger;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -32,7 +32,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.Collectors;
 
 /**
  * Writes the conditions of ServiceExports. It learns the objects from the watch of the intent, and

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
+import io.selvedge.intent.KubeObjects;
 import java.util.List;
 import java.util.Set;
 
@@ -62,7 +61,10 @@ public record AgentPod(
                                                 PodTemplates.AFFINITY
                                                         + "/nodeSelectorTerms/0/matchFields/0/values/0")
                                         .asText());
-        var arguments = KubeObjects.texts(pod.at("/spec/containers/0/args")).stream().filter(each -> each.startsWith(node + ":")).toList();
+        var arguments =
+                KubeObjects.texts(pod.at("/spec/containers/0/args")).stream()
+                        .filter(each -> each.startsWith(node + ":"))
+                        .toList();
         var metadata = pod.path("metadata");
         var failure = failure(pod);
         return new AgentPod(

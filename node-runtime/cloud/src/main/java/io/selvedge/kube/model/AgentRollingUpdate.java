@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.model.Texts;
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.RolloutState.NodeUpdate;
 import io.selvedge.kube.model.RolloutState.Stage;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**

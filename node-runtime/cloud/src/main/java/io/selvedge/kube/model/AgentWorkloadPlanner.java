@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
@@ -317,7 +317,8 @@ final class AgentWorkloadPlanner {
                         ? node.edge()
                         : !node.edge()
                                 && (pod.isCloudPod()
-                                        ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
+                                        ? !cloud.isMissingNode()
+                                                && !KubeObjects.isTerminating(cloud)
                                         : templates.containsKey(pod.component())));
     }
 

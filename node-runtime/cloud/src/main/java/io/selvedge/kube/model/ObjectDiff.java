@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
@@ -46,16 +46,16 @@ final class ObjectDiff {
             }
         }
         unmatched.forEach((name, object) -> {
-            
             if (KubeObjects.label(object, ManagedResourceKind.MANAGED_BY_LABEL)
                             .equals(ManagedResourceKind.MANAGER)
                     && !KubeObjects.isTerminating(object)) {
-                writes.add(new KubeWriteRequest.Delete(kind, name, object.at("/metadata/uid").asText()));
+                writes.add(
+                        new KubeWriteRequest.Delete(
+                                kind, name, object.at("/metadata/uid").asText()));
             }
         });
         return writes;
     }
-
 
     /**
      * Returns a copy of the object with an annotation that contains a hash of its content. The

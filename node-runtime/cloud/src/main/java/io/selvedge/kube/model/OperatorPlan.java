@@ -2,18 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Texts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
-import io.selvedge.kube.client.KubeApiClient;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
@@ -11,6 +9,7 @@ import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.model.AgentPodKind;
 import io.selvedge.kube.model.OperatorInputs;
@@ -43,7 +42,6 @@ public final class OperatorObjectCache implements ObjectListener {
     private static final String ARGUMENT_PREFIX = AgentAnnotationTranslator.ANNOTATION_PREFIX;
     private static final int ARGUMENTS_MAX = 40;
     private static final int VALUE_MAX = 64;
-    
 
     private record CachedFabric(String uid, OperatorInputs.@Nullable AgentPodSettings workloads) {}
 
@@ -224,10 +222,8 @@ public final class OperatorObjectCache implements ObjectListener {
         // A member has no Cluster objects, and a Cluster on the host may be empty.
         var remote = new TreeMap<>(clusters);
         var services = intent.fabric().serviceCidrs();
-        remote.replaceAll((_, cidrs) ->
-                cidrs.stream()
-                        .filter(cidr -> !cidr.overlapsAny(services))
-                        .toList());
+        remote.replaceAll(
+                (_, cidrs) -> cidrs.stream().filter(cidr -> !cidr.overlapsAny(services)).toList());
         admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
         return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);
     }

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import java.util.ArrayList;
@@ -206,10 +205,7 @@ record FabEdgeClusterSetMigration(boolean isMember, Intent intent, List<ObjectNo
                             .formatted(self()));
         }
         var waiting =
-                members().stream()
-                        .filter(each -> !hasJoined(each))
-                        .map(KubeObjects::name)
-                        .toList();
+                members().stream().filter(each -> !hasJoined(each)).map(KubeObjects::name).toList();
         if (!waiting.isEmpty()) {
             steps.add(
                     ("install Selvedge on this host cluster, and then on each member (%s) with the new"

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
-import io.selvedge.kube.client.KubeObjects;
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
@@ -18,6 +17,7 @@ import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.FabEdgeRollbackPod;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -252,8 +252,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         for (var object : objects) {
             var kind = KubeObjects.kind(object).toLowerCase(Locale.ROOT);
             declared.add(
-                    ManifestReader.read(
-                            kind + "/" + KubeObjects.name(object), object.toString()));
+                    ManifestReader.read(kind + "/" + KubeObjects.name(object), object.toString()));
         }
         var result =
                 EffectiveIntentBuilder.assembleWithoutFallback(

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
-import io.selvedge.kube.client.KubeObjects;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.util.SortedSet;

@@ -2,10 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
-import io.selvedge.model.Texts;
-import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

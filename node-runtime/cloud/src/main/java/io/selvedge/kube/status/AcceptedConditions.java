@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.model.Texts;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.kube.status.StatusCondition.Status;
+import io.selvedge.model.Texts;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -136,8 +136,7 @@ record AcceptedConditions(IntentWithErrors desired) {
                         ? AcceptanceOutcome.NOT_APPLIED
                         : desired.outcomes()
                                 .getOrDefault(location, AcceptanceOutcome.PARTLY_ACCEPTED);
-        var text =
-                Texts.join("\n", errors, error -> message(error, location));
+        var text = Texts.join("\n", errors, error -> message(error, location));
         if (errors.stream().anyMatch(e -> e.category() == ManifestError.Category.UNCONFIRMED)) {
             return new StatusCondition(Status.FALSE, "ConfirmationRequired", truncate(text));
         }

@@ -97,8 +97,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     public record NodeHealthSource(
             Function<DiagnosticsRequest, ApiResponse> diagnostics,
             Supplier<Map<String, Instant>> lastSeen,
-            LongSupplier healthVersion) {
-    }
+            LongSupplier healthVersion) {}
 
     private KubeStatusWriter(
             KubeApiConnectionConfig access, NodeHealthSource nodes, LoopClock clock) {

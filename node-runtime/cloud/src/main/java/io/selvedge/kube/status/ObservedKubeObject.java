@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.model.Immutable;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
+import io.selvedge.model.Immutable;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
-import io.selvedge.intent.ValueWithLocation;
-import java.util.stream.Stream;
 import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.ValueWithLocation;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -58,8 +58,7 @@ class PublicAddressesTest {
                                 .formatted(NodeManifestParser.PUBLIC_ADDRESSES, written));
 
         var declared = (DeclaredObject.OfNode) read.declarations().getFirst();
-        assertThat(texts(declared))
-                .containsExactly(expected.split(" "));
+        assertThat(texts(declared)).containsExactly(expected.split(" "));
         assertThat(read.rejections()).hasSize(rejections);
     }
 
@@ -67,7 +66,10 @@ class PublicAddressesTest {
         int port = declared.node().publicPort();
         return Stream.concat(
                         declared.node().publicAddresses().stream()
-                                .map(each -> port != 0 && each.isV6() ? "[" + each + "]" : each.toString()),
+                                .map(each ->
+                                        port != 0 && each.isV6()
+                                                ? "[" + each + "]"
+                                                : each.toString()),
                         declared.publicHosts().stream().map(ValueWithLocation::value))
                 .map(each -> port == 0 ? each : each + ":" + port)
                 .toList();

@@ -51,7 +51,8 @@ class KubeStatusWriterTest {
     @BeforeEach
     void startWriter() throws IOException {
         var nodes =
-                new KubeStatusWriter.NodeHealthSource(_ -> ApiResponse.problem(503, "no node is running"), Map::of, () -> 0);
+                new KubeStatusWriter.NodeHealthSource(
+                        _ -> ApiResponse.problem(503, "no node is running"), Map::of, () -> 0);
         status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
     }
 

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.cni;
 
-import io.selvedge.model.Texts;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,9 +177,7 @@ public final class CniDriver implements Driver<Conflist> {
                     : Problem.error(
                             "%d pods have addresses from a previous pod CIDR of this node and have no connectivity"
                                     .formatted(stalePods.size()),
-                            "restart them (%s)"
-                                    .formatted(
-                                            Texts.first(stalePods, MAX_LISTED_PODS)));
+                            "restart them (%s)".formatted(Texts.first(stalePods, MAX_LISTED_PODS)));
         }
     }
 
@@ -190,8 +187,7 @@ public final class CniDriver implements Driver<Conflist> {
      */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
         var family = ranges.stream().filter(pod::hasFamilyOf).toList();
-        return !(pod.isV6() && family.isEmpty())
-                && !pod.isWithin(family);
+        return !(pod.isV6() && family.isEmpty()) && !pod.isWithin(family);
     }
 
     @Override

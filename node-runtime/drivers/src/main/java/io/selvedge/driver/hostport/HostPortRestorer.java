@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.hostport;
 
-import io.selvedge.model.Texts;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.NetlinkMessage;
@@ -10,6 +9,7 @@ import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.pods.CniCachePodLister;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
@@ -172,8 +172,7 @@ public final class HostPortRestorer {
                         "the hostPorts of %d pods are unreachable, because the rules of the portmap plugin were deleted and cannot be restored (%s)"
                                 .formatted(failed.size(), reason),
                         "delete these pods so that they are recreated: %s"
-                                .formatted(
-                                        Texts.first(failed, MAX_LISTED_PODS)));
+                                .formatted(Texts.first(failed, MAX_LISTED_PODS)));
     }
 
     /**

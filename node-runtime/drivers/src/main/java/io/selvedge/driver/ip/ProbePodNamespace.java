@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.IpResource.ProbeNetns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Manages a node's "probe pod", a network namespace without containers that is used for health

@@ -60,8 +60,7 @@ record VethReattacher(CommandRunner commands) {
             if (pod != null
                     && IpJsonParser.addressesOf(
                                     list("-n", pod, "address", "show"), veth.peerIndex())
-                            .anyMatch(address ->
-                                    address.isWithin(bridge.podCidrs()))) {
+                            .anyMatch(address -> address.isWithin(bridge.podCidrs()))) {
                 managedVeths.put(veth.name(), pod);
             }
         }

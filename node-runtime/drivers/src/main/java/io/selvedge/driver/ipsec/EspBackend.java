@@ -3,7 +3,6 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.model.EnumNames;
-import java.util.Locale;
 
 /**
  * Selects whether ESP packets are encrypted in the kernel or in userspace. All backends use the

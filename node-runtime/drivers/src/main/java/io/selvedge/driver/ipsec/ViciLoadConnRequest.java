@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.model.Texts;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import java.nio.charset.StandardCharsets;
@@ -89,10 +89,7 @@ final class ViciLoadConnRequest {
             ViciMessage children) {
         int natPort = daemon.natPort();
         boolean anyRemote = connection.remoteAddresses().isEmpty();
-        var remote =
-                anyRemote
-                        ? wildcard.remote()
-                        : Texts.of(connection.remoteAddresses());
+        var remote = anyRemote ? wildcard.remote() : Texts.of(connection.remoteAddresses());
         var settings =
                 ViciMessage.builder()
                         .put("version", "2")

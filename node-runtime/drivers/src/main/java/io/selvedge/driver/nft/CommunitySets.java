@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.EnumNames;
 import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import java.io.IOException;
@@ -54,10 +54,7 @@ final class CommunitySets {
         static CommunitySet of(CommunityCidr member, Side side) {
             boolean v6 = member.cidr().isV6();
             return new CommunitySet(
-                    "community_"
-                            + EnumNames.lower(side)
-                            + (v6 ? "6_" : "4_")
-                            + member.community(),
+                    "community_" + EnumNames.lower(side) + (v6 ? "6_" : "4_") + member.community(),
                     v6);
         }
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Backoff;
+import io.selvedge.model.EnumNames;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;

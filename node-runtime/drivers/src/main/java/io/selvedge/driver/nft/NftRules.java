@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.Digests;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -159,10 +159,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
             NodeAddressNatPlan.ApiServerRelay relay, NftTable.Builder table, List<String> snat) {
         var dnat = new ArrayList<String>();
         for (var gateway : relay.gateways()) {
-            var servers =
-                    relay.servers().keySet().stream()
-                            .filter(gateway::hasFamilyOf)
-                            .toList();
+            var servers = relay.servers().keySet().stream().filter(gateway::hasFamilyOf).toList();
             for (int i = 0; i < servers.size(); i++) {
                 var server = servers.get(i);
                 dnat.add(

@@ -11,7 +11,6 @@ import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostNetworkSettings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * Generates the nftables rules for the overlay between clusters and for the control addresses; part

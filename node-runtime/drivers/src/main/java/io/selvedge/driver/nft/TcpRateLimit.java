@@ -9,7 +9,6 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**

@@ -16,11 +16,8 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.DatagramSocket;
 import java.nio.file.Files;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge node adopt}, which migrates an edge host from FabEdge to Selvedge

@@ -10,11 +10,8 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.node.diagnostics.ConvergenceReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge convergence}, which lists the outdated nodes. */
 @Command(

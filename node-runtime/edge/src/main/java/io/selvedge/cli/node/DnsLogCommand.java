@@ -13,13 +13,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge dns-log}, which streams the queries that the local DNS server answers.
@@ -49,7 +46,7 @@ public final class DnsLogCommand extends CliCommand {
             throw new CommandException(
                     ExitCode.USAGE, "--seconds must be at least 1, but is %d".formatted(seconds));
         }
-        
+
         var seen = queriesFrom(0);
         long next = seen.isEmpty() ? 0 : seen.getLast().number() + 1;
         if (!output.isStructured()) {
@@ -62,24 +59,23 @@ public final class DnsLogCommand extends CliCommand {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             for (var query : queriesFrom(next)) {
                 if (next > 0 && query.number() > next) {
-                    err()
-                            .printf(
+                    err().printf(
                                     "(%d queries were skipped because they arrived too fast)%n",
                                     query.number() - next)
                             .flush();
                 }
                 next = query.number() + 1;
                 out().print(
-                        output.isStructured()
-                                ? output.streamItem(query)
-                                : ROW_FORMAT.formatted(
-                                        Terminal.time(Instant.now()),
-                                        query.client(),
-                                        query.protocol(),
-                                        query.rcode(),
-                                        query.origin(),
-                                        query.type(),
-                                        query.name()));
+                                output.isStructured()
+                                        ? output.streamItem(query)
+                                        : ROW_FORMAT.formatted(
+                                                Terminal.time(Instant.now()),
+                                                query.client(),
+                                                query.protocol(),
+                                                query.rcode(),
+                                                query.origin(),
+                                                query.type(),
+                                                query.name()));
             }
             out().flush();
         }

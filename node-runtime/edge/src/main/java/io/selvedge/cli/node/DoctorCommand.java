@@ -17,13 +17,10 @@ import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.paths.PathHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge doctor}, which collects and prints the results of every node's health

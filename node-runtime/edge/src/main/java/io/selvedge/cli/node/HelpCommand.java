@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.CliCommand;
+import io.selvedge.cli.support.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge help}, which prints the same text as a command's {@code --help}
@@ -41,6 +39,6 @@ final class HelpCommand extends CliCommand {
             line = next;
         }
         line.usage(out());
-return ExitCode.DONE.code();
+        return ExitCode.DONE.code();
     }
 }

@@ -3,7 +3,6 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -16,6 +15,7 @@ import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.ServiceAccountTokenJoin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -24,15 +24,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge join}, which enrolls this host as a node using an invitation or a
@@ -123,7 +119,8 @@ public final class JoinCommand extends CliCommand {
     private void finishSetup(JoinServerInfo endpoint, NodeGrant grant) throws IOException {
         var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
         var roles = Texts.join(" ", grant.roles());
-        CommandResultPrinter.print(out(),
+        CommandResultPrinter.print(
+                out(),
                 ("this host joined as node %s of fabric %s (roles: %s, fabric"
                                 + " address: %s); its keys are in %s")
                         .formatted(

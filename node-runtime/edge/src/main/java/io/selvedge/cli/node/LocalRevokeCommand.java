@@ -11,7 +11,6 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.node.RevocationReceiver;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
@@ -19,12 +18,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge revoke --from}, which needs only the local node. */
 @Command(
@@ -64,8 +60,7 @@ public final class LocalRevokeCommand extends CliCommand {
             Path file, Path socket, ConfirmationPrompt prompt, DryRunOption dryRun, PrintWriter out)
             throws IOException, InterruptedException {
         var record = read(file);
-        if (!(record.decodePayload()
-                        instanceof Revocation(var key, _, var owner))
+        if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
                 || owner == null) {
             throw invalid(file);
         }

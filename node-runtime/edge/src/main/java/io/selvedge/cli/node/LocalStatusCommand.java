@@ -5,7 +5,6 @@ package io.selvedge.cli.node;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.model.Texts;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.OutputOption;
@@ -14,7 +13,7 @@ import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
-import io.selvedge.model.Role;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.paths.PathHealth;
 import java.io.IOException;
@@ -22,12 +21,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge status} on hosts that have only the node's commands, such as the edge

@@ -15,12 +15,9 @@ import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge node install}, which installs the systemd units that load the
@@ -77,14 +74,14 @@ final class NodeInstallCommand extends CliCommand {
         var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
         var units = new SystemdUnits(root);
         units.write(filter, leases, command);
-        
+
         var replaced = units.suppressedUnits();
         if (!replaced.isEmpty()) {
             out().printf(
-                    "%s will no longer start at boot, because Selvedge's IKE daemon"
-                            + " needs UDP ports 500 and 4500; any VPN that depends on it will"
-                            + " stop working%n",
-                    String.join(", ", replaced));
+                            "%s will no longer start at boot, because Selvedge's IKE daemon"
+                                    + " needs UDP ports 500 and 4500; any VPN that depends on it will"
+                                    + " stop working%n",
+                            String.join(", ", replaced));
         }
         var done = "installed under %s: the node agent will start at each boot".formatted(root);
         if (root.equals(LOCAL_ROOT)) {

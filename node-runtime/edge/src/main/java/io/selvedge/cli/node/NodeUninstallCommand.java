@@ -4,7 +4,6 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.install.CniDirectoryDetector;
@@ -16,12 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge node uninstall}, which restores the host to its state before Selvedge
@@ -98,7 +94,8 @@ final class NodeUninstallCommand extends CliCommand {
                                 .formatted(settings.enrollment(), settings.dataDir()));
             }
         }
-        return done("removed Selvedge's tunnels, network interfaces, routes, firewall"
+        return done(
+                "removed Selvedge's tunnels, network interfaces, routes, firewall"
                         + " rules, CNI conflist and systemd units",
                 next);
     }

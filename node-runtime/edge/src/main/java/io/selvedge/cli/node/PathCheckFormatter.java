@@ -4,11 +4,11 @@ package io.selvedge.cli.node;
 
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.model.Texts;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.PathExplanation;
 import java.util.List;
@@ -192,7 +192,6 @@ final class PathCheckFormatter {
         }
         return text.toString();
     }
-
 
     private static String title(PathExplanation direction) {
         return direction.from() + " to " + direction.to();

@@ -12,13 +12,10 @@ import io.selvedge.node.diagnostics.PingReply;
 import java.io.IOException;
 import java.util.DoubleSummaryStatistics;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge ping}, which sends echo requests from a pod on one node to a pod on

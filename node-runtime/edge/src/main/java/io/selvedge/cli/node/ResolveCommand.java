@@ -11,14 +11,11 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
 import io.selvedge.node.diagnostics.DnsResolveReply;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge resolve}, which shows and explains the DNS response that a node's pods

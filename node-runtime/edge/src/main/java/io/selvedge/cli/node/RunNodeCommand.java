@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.CliCommand;
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.Node;
@@ -22,17 +22,14 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
@@ -74,7 +71,7 @@ public final class RunNodeCommand extends CliCommand {
             return run(config);
         }
         var identity = NodeIdentity.load(NodeSettings.load(config).enrollment());
-        
+
         NodeLauncher.current().command(identity, config).forEach(out()::println);
         return ExitCode.DONE.code();
     }

@@ -13,14 +13,11 @@ import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
 import io.selvedge.node.diagnostics.ServiceEndpointsReply;
 import java.io.IOException;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge service}, which shows the endpoints to which a node sends the

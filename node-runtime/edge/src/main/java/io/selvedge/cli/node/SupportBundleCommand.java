@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.CliCommand;
 import com.typesafe.config.ConfigRenderOptions;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
@@ -26,16 +26,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge support-bundle}, which collects a node's diagnostic data in a zip
@@ -65,6 +62,7 @@ public final class SupportBundleCommand extends CliCommand {
     private interface BundleSource {
         String read() throws IOException;
     }
+
     @Mixin private NodeConfigOption node;
 
     @Option(

@@ -3,8 +3,8 @@
 package io.selvedge.cli.support;
 
 import java.io.PrintWriter;
-import java.util.concurrent.Callable;
 import java.util.List;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import io.selvedge.model.Texts;
 import com.typesafe.config.ConfigException;
+import io.selvedge.model.Texts;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,7 +28,8 @@ public record CommandFailure(ExitCode code, String message) {
 
     public static CommandFailure of(Throwable thrown) {
         return switch (thrown) {
-            case CommandException expected -> new CommandFailure(expected.code(), Texts.message(expected));
+            case CommandException expected ->
+                    new CommandFailure(expected.code(), Texts.message(expected));
             case UncheckedIOException wrapped -> of(Objects.requireNonNull(wrapped.getCause()));
             case NoSuchFileException missing ->
                     new CommandFailure(ExitCode.NOT_FOUND, missing.getFile() + " does not exist");
@@ -43,7 +44,8 @@ public record CommandFailure(ExitCode code, String message) {
                                     + " already exists: remove it or choose another path");
             case NotDirectoryException file ->
                     new CommandFailure(ExitCode.FAILED, file.getFile() + " is not a directory");
-            case FileSystemException other -> new CommandFailure(ExitCode.FAILED, Texts.message(other));
+            case FileSystemException other ->
+                    new CommandFailure(ExitCode.FAILED, Texts.message(other));
             case FileNotFoundException missing ->
                     new CommandFailure(ExitCode.NOT_FOUND, firstLine(missing));
             case ConnectException unreachable ->
@@ -71,7 +73,6 @@ public record CommandFailure(ExitCode code, String message) {
         err.flush();
         return failure.code().code();
     }
-
 
     /**
      * Returns the first line of an exception's message. Messages from libraries often continue with

@@ -3,9 +3,7 @@
 package io.selvedge.cli.support;
 
 import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * The base class of CLI commands that only group subcommands. Running such a command without a

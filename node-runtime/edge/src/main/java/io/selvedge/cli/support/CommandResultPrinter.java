@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import java.util.List;
 import java.io.PrintWriter;
+import java.util.List;
 
 /**
  * Prints the result of a command that changed something: one line for what was done, followed by a

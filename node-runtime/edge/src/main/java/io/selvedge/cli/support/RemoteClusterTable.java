@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import io.selvedge.model.Texts;
 import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.model.EnumNames;
+import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.List;
 
@@ -81,5 +81,4 @@ public record RemoteClusterTable(List<RemoteClusterReport> clusters) {
             default -> "";
         };
     }
-
 }

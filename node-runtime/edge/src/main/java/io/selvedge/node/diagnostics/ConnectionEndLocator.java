@@ -15,7 +15,6 @@ import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyPodAttributes;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -165,9 +164,7 @@ record ConnectionEndLocator(
     static boolean isServiceAddress(ViewAndPlan state, String text) {
         var address = ConnectivityExplainer.address(text);
         var settings = state.view().fabricSettings();
-        return address != null
-                && settings != null
-                && address.isWithin(settings.serviceCidrs());
+        return address != null && settings != null && address.isWithin(settings.serviceCidrs());
     }
 
     /**
@@ -406,5 +403,4 @@ record ConnectionEndLocator(
                 "%s is a Service, which can only be the server: name the client's pod"
                         .formatted(text));
     }
-
 }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.CrossClusterAddressResolver;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.TransportProtocol;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

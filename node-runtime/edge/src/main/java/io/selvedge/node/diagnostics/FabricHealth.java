@@ -50,9 +50,7 @@ public record FabricHealth(
             List<Problem> rejections) {
         var settings = view.fabricSettings();
         var connectors =
-                settings == null
-                        ? List.<String>of()
-                        : names(view, settings.connectors().keySet());
+                settings == null ? List.<String>of() : names(view, settings.connectors().keySet());
         var culprits = new FaultyNodeFinder(results, Set.copyOf(connectors));
         var attributed = results.stream().map(culprits::attribute).toList();
         var sites = new OfflineSites(view, statusRegistry.offlineEdges(), attributed);

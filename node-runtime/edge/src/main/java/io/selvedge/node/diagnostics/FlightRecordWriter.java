@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.Texts;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.FlightRecorder;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,7 +93,8 @@ public final class FlightRecordWriter {
      * timestamps, so the clocks of the two nodes need not agree.
      */
     static String answer(List<FlightRecorder.Event> notes) {
-        return Texts.join("\n", notes, note -> note.age() + " " + note.message().replace('\n', ' '));
+        return Texts.join(
+                "\n", notes, note -> note.age() + " " + note.message().replace('\n', ' '));
     }
 
     /**

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.RemoteClusterTarget;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DidYouMean;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import java.util.Comparator;
@@ -43,9 +43,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
                     "pod '%s' not found: run 'selvedge get pods' on a cloud node to list the pods"
                             .formatted(text));
         }
-        var names =
-                state.view().nodeGrants().map(NodeGrant::name)
-                        .toList();
+        var names = state.view().nodeGrants().map(NodeGrant::name).toList();
         var similar = DidYouMean.suggestions(text, names);
         var hint = similar.isEmpty() ? "" : "; " + DidYouMean.question(similar);
         throw new QueryException(
@@ -77,7 +75,9 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
         }
         // The name of a local node may contain dots too, and may be misspelled.
         var dotted =
-                state.view().nodeGrants().map(NodeGrant::name)
+                state.view()
+                        .nodeGrants()
+                        .map(NodeGrant::name)
                         .filter(name -> name.contains("."))
                         .toList();
         return DidYouMean.suggestions(text, dotted).isEmpty() && absenceReason.apply(text).isEmpty()

@@ -428,10 +428,7 @@ record NodePairDiagnostics(
                         statusRegistry.tunnels().health(),
                         statusRegistry.problems().faults(),
                         MonotonicClock.nowMillis());
-        var remote =
-                state.ownGrant() == null
-                        ? null
-                        : RemoteClusterTarget.parse(state.view(), to);
+        var remote = state.ownGrant() == null ? null : RemoteClusterTarget.parse(state.view(), to);
         return PathExplanation.of(
                 remote == null
                         ? ConnectivityExplainer.explain(now, to)

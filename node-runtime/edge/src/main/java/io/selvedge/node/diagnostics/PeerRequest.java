@@ -100,8 +100,7 @@ sealed interface PeerRequest {
 
         /** Returns whether the other end is on the given node, which may then send this request. */
         boolean concerns(NodeGrant node) {
-            return node.fabricAddress().equals(peer())
-                    || peer().isWithin(node.podCidrs());
+            return node.fabricAddress().equals(peer()) || peer().isWithin(node.podCidrs());
         }
     }
 

@@ -5,7 +5,6 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
@@ -241,5 +240,4 @@ final class PingService {
                 .findFirst()
                 .orElse(destination.fabricAddress());
     }
-
 }

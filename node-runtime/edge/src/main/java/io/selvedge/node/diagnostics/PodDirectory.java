@@ -202,10 +202,7 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
             return;
         }
         var cidrs = grant.podCidrs();
-        var own =
-                addresses.stream()
-                        .filter(address -> address.isWithin(cidrs))
-                        .toList();
+        var own = addresses.stream().filter(address -> address.isWithin(cidrs)).toList();
         if (!own.isEmpty()) {
             found.put(id, new KnownPod(name(node), own));
         }

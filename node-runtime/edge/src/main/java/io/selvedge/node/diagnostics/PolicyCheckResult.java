@@ -5,7 +5,6 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy.Direction;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.Texts;
 import io.selvedge.explain.PolicyDecisionText;
-import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.replication.trust.View;
@@ -132,5 +131,4 @@ public final class PolicyEnforcementGaps {
                 });
         return messages;
     }
-
 }

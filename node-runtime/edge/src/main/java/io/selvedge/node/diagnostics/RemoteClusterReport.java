@@ -76,9 +76,7 @@ public record RemoteClusterReport(
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofNode(state.view(), state.self(), paths)
-                        .values()
-                        .stream()
+                : RemoteClusterStatus.ofNode(state.view(), state.self(), paths).values().stream()
                         .map(each -> of(state, each, paths.get(each.name())))
                         .toList();
     }
@@ -89,9 +87,7 @@ public record RemoteClusterReport(
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofFabric(state.view(), state.self(), paths)
-                        .values()
-                        .stream()
+                : RemoteClusterStatus.ofFabric(state.view(), state.self(), paths).values().stream()
                         .map(each -> of(state, each, paths.get(each.name())))
                         .toList();
     }

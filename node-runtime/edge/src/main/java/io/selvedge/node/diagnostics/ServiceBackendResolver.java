@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.Texts;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.diagnostics.ConnectionEndLocator.LocatedEnd;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -233,9 +233,7 @@ record ServiceBackendResolver(
             var addresses =
                     server.addresses().stream()
                             .filter(each -> clusterIp == null || each.hasFamilyOf(clusterIp))
-                            .filter(each ->
-                                    client.addresses().stream()
-                                            .anyMatch(each::hasFamilyOf))
+                            .filter(each -> client.addresses().stream().anyMatch(each::hasFamilyOf))
                             .toList();
             if (!addresses.isEmpty()) {
                 backends.add(
@@ -283,7 +281,10 @@ record ServiceBackendResolver(
                 "specify one of the ports of Service %s with --port: %s"
                         .formatted(
                                 service.id(),
-                                Texts.join(", ", service.ports(), port -> port.port() + "/" + port.protocol())));
+                                Texts.join(
+                                        ", ",
+                                        service.ports(),
+                                        port -> port.port() + "/" + port.protocol())));
     }
 
     /** Returns whether the Communities allow traffic between the nodes of two ends. */

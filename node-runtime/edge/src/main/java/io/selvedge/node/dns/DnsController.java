@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.dns;
 
-import io.selvedge.model.Texts;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
@@ -12,6 +11,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -156,9 +155,7 @@ public final class DnsController implements AutoCloseable {
         for (var address : settings.addresses()) {
             if (plan.hasAddress(address)) {
                 listeners.add(
-                        new ListenEndpoint(
-                                address.toSocketAddress(ResolvConfReader.PORT),
-                                false));
+                        new ListenEndpoint(address.toSocketAddress(ResolvConfReader.PORT), false));
             }
         }
         var grant = view.nodeGrant(plan.self());
@@ -170,8 +167,7 @@ public final class DnsController implements AutoCloseable {
             open.forEach(address ->
                     listeners.add(
                             new ListenEndpoint(
-                                    address.toSocketAddress(settings.externalPort()),
-                                    true)));
+                                    address.toSocketAddress(settings.externalPort()), true)));
         }
         return listeners;
     }

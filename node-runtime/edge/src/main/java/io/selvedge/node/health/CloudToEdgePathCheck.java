@@ -119,8 +119,7 @@ final class CloudToEdgePathCheck implements HostCheck {
                 if (hop != null) {
                     byHop.computeIfAbsent(hop, _ -> new ArrayList<>()).add(to);
                 } else if (!connectors.isEmpty()
-                        && plan.cloud().gateways().stream()
-                                .anyMatch(to::hasFamilyOf)) {
+                        && plan.cloud().gateways().stream().anyMatch(to::hasFamilyOf)) {
                     return Problem.error(
                             "pods cannot reach edges, because the cloud's CNI provides no working next hop to the connector's address %s"
                                     .formatted(connectors.getFirst()),

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
@@ -17,6 +16,7 @@ import io.selvedge.driver.nft.NftPacketTracer.Results;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
@@ -175,8 +175,7 @@ final class PathDiagnoser {
         }
 
         String describePorts() {
-            return "UDP "
-                    + Texts.join(" and ", ports);
+            return "UDP " + Texts.join(" and ", ports);
         }
     }
 
@@ -443,7 +442,6 @@ final class PathDiagnoser {
                         "allow %s in the peer's firewall and in the network between the two nodes"
                                 .formatted(problem.describePorts()));
     }
-
 
     private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
         if (problem.ikeAddresses().isEmpty()) {

@@ -41,11 +41,7 @@ record PodAddressCheck(Path directory, HostLocalIpamLeases leases, StatusRegistr
         long free = Long.MAX_VALUE;
         for (boolean v6 : List.of(false, true)) {
             var cidrs = network.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).toList();
-            long leased =
-                    all.stream()
-                            .filter(lease ->
-                                    lease.address().isWithin(cidrs))
-                            .count();
+            long leased = all.stream().filter(lease -> lease.address().isWithin(cidrs)).count();
             long left =
                     Math.max(0, cidrs.stream().mapToLong(PodAddressCheck::capacity).sum() - leased);
             if (!cidrs.isEmpty() && left < free) {

@@ -7,7 +7,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.model.Texts;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
@@ -10,6 +9,7 @@ import io.selvedge.driver.nft.NftBlockedPortRecorder;
 import io.selvedge.driver.nft.NftBlockedPortRecorder.PodPort;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -18,7 +18,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,7 +108,10 @@ final class PublishedPortCheck implements HostCheck {
         return FirewallDropExplainer.dropped(
                 "connections to a hostPort or NodePort (%s)"
                         .formatted(
-                                Texts.join(", ", listed, each ->
+                                Texts.join(
+                                        ", ",
+                                        listed,
+                                        each ->
                                                 "port %d/%s of pod %s"
                                                         .formatted(
                                                                 each.port(),

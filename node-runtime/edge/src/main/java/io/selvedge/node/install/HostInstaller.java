@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.PodAttachmentSource;
@@ -25,6 +24,7 @@ import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Planner;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;

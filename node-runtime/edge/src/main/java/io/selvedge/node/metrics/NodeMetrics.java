@@ -140,7 +140,8 @@ public record NodeMetrics(
             return;
         }
         var edges =
-                state.view().nodeGrants()
+                state.view()
+                        .nodeGrants()
                         .filter(NodeGrant::isEdge)
                         .collect(
                                 Collectors.partitioningBy(

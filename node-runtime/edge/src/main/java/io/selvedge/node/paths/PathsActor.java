@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.model.Texts;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -15,6 +14,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.node.timer.PollThrottle;
@@ -239,12 +239,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         } catch (IOException failed) {
             succeeded = false;
             LOG.debug("failed to reconcile paths; retrying in one second", failed);
-            statusRegistry
-                    .problems()
-                    .set(
-                            "paths",
-                            Problem.error(
-                                    Texts.message(failed)));
+            statusRegistry.problems().set("paths", Problem.error(Texts.message(failed)));
         }
         var paths = controller.paths();
         long established =

@@ -82,8 +82,6 @@ final class ReportGatewaySelector {
     static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
         var node = view.nodeAt(address);
         var grant = view.nodeGrant(node);
-        return grant != null
-                && acceptsReports(grant)
-                && grant.recordKey().equals(key);
+        return grant != null && acceptsReports(grant) && grant.recordKey().equals(key);
     }
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Payload.NodeGrant;
@@ -13,6 +12,7 @@ import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;

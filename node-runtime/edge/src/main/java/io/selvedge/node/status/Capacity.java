@@ -42,9 +42,7 @@ public record Capacity(int nodes, int maxNodes, int tunnels, int maxTunnels) {
                                 .filter(path -> path.state() == PeerPath.State.UP)
                                 .count(),
                 TUNNELS_PER_DAEMON
-                        * (settings.ports().workers()
-                                ? IkeWorkerDaemon.DEVICES.size()
-                                : 1));
+                        * (settings.ports().workers() ? IkeWorkerDaemon.DEVICES.size() : 1));
     }
 
     /** Returns a warning if the node is near one of its capacities, or else null. */

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.model.Texts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.util.SortedMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,8 +27,10 @@ public record PlanningFaultReporter(ActiveProblems problems) {
         if (cause == null) {
             problems.clear("plan");
         } else {
-            LOG.error("failed to compute a plan (this node's desired network configuration) from"
-                                    + " the current records", cause);
+            LOG.error(
+                    "failed to compute a plan (this node's desired network configuration) from"
+                            + " the current records",
+                    cause);
             problems.set(
                     "plan",
                     Problem.error(
@@ -51,7 +52,10 @@ public record PlanningFaultReporter(ActiveProblems problems) {
             return;
         }
         var overlaps =
-                Texts.join(", ", prefixes.entrySet(), each -> each.getKey() + " overlaps " + each.getValue());
+                Texts.join(
+                        ", ",
+                        prefixes.entrySet(),
+                        each -> each.getKey() + " overlaps " + each.getValue());
         problems.set(
                 "underlay",
                 Problem.error(

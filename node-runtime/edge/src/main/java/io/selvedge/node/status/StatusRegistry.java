@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.model.Subject;
-import io.selvedge.model.Immutable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -12,6 +10,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
@@ -299,7 +298,8 @@ public final class StatusRegistry {
 
     public void setPodAddresses(long used, long free) {
         podAddresses =
-                Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("used", used, "free", free)));
+                Collections.unmodifiableSortedMap(
+                        new TreeMap<>(Map.of("used", used, "free", free)));
     }
 
     /** Returns the use of the heap, or null before the first measurement. */

@@ -67,7 +67,9 @@ final class StoreRepair {
             try {
                 rewrite();
             } catch (IOException failed) {
-                LOG.warn("failed to rewrite the corrupt record files; using them as they are", failed);
+                LOG.warn(
+                        "failed to rewrite the corrupt record files; using them as they are",
+                        failed);
             }
         }
         files.prepareAppend();

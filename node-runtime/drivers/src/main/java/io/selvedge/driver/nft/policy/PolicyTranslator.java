@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
-import io.selvedge.model.EnumNames;
 import io.selvedge.driver.nft.NftElement;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NftTransaction;
@@ -11,6 +10,7 @@ import io.selvedge.driver.nft.policy.PolicyTableState.SetType;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
@@ -32,7 +32,6 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;

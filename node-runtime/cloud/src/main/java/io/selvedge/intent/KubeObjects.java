@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.kube.client;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+package io.selvedge.intent;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import io.selvedge.intent.ApiKind;
-import java.util.List;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 
 /** Creates Kubernetes objects as JSON, and reads their common fields. A missing text is empty. */
 public final class KubeObjects {
@@ -14,7 +14,11 @@ public final class KubeObjects {
 
     /** Creates an object with the name {@code NAME} or {@code NAMESPACE/NAME}. */
     public static ObjectNode create(String apiVersion, String kind, String name) {
-        var object = JsonNodeFactory.instance.objectNode().put("apiVersion", apiVersion).put("kind", kind);
+        var object =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("apiVersion", apiVersion)
+                        .put("kind", kind);
         int slash = name.indexOf('/');
         var metadata = object.putObject("metadata").put("name", name.substring(slash + 1));
         if (slash > 0) {
