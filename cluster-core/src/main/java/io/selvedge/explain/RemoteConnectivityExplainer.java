@@ -6,6 +6,7 @@ import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
@@ -90,7 +91,7 @@ public final class RemoteConnectivityExplainer {
         if (home == null || remote == null) {
             return failAdmission();
         }
-        records = Stream.concat(home.records().stream(), remote.records().stream()).toList();
+        records = Immutable.concat(home.records(), remote.records());
         pass(
                 Requirement.ADMISSION,
                 "host %s has admitted the clusters %s and %s"

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.ActorContext;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.model.Immutable;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -75,7 +76,7 @@ public interface AkkaClusterComponent {
 
             @Override
             public List<String> roles() {
-                return Stream.concat(first.roles().stream(), other.roles().stream()).toList();
+                return Immutable.concat(first.roles(), other.roles());
             }
 
             @Override

@@ -5,6 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
@@ -142,8 +143,7 @@ final class ClusterSetHostResources {
     private void failClosed() {
         var reason = new PlanReason("fail closed: other clusters need a tunnel", List.of());
         // Other clusters know this cluster's pods by their exposed addresses, and may pass them on.
-        var blocked = new TreeSet<>(set.remoteCidrs());
-        blocked.addAll(in.exposed());
+        var blocked = Immutable.union(set.remoteCidrs(), in.exposed());
         var remote = config.supported(blocked);
         remote.forEach(cidr -> add(new FilterResource.RemoteClusterCidr(cidr), reason));
         for (var cidr :

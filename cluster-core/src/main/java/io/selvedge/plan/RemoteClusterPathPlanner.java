@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile.Connector;
 import io.selvedge.model.Payload.FabricSettings;
@@ -196,8 +197,7 @@ final class RemoteClusterPathPlanner {
                 var reason =
                         new PlanReason(
                                 "connects to cluster " + remote.name(),
-                                Stream.concat(home.records().stream(), remote.records().stream())
-                                        .toList());
+                                Immutable.concat(home.records(), remote.records()));
                 planned.stream()
                         .flatMap(Tunnel::connections)
                         .forEach(each ->

@@ -8,6 +8,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.sharding.HmacAuthenticatedMessage;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
 import io.selvedge.report.ReportAck;
 import java.util.List;
@@ -64,7 +65,7 @@ public sealed interface EntityMessage {
         CommandReply and(CommandReply next) {
             return new CommandReply(
                     decided + next.decided,
-                    Stream.concat(problems.stream(), next.problems.stream()).toList(),
+                    Immutable.concat(problems, next.problems),
                     next.outgoing,
                     receipt);
         }

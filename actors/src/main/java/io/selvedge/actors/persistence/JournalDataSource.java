@@ -118,10 +118,7 @@ record JournalDataSource(
     private static JournalDataSource ofFile(H2 file) throws JournalException {
         H2FsyncFileSystem.register();
         try {
-            Files.createDirectories(
-                    file.directory(),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            SecretFile.createDirectories(file.directory());
             SecretFile.requirePrivate(SecretFile.makePrivate(file.directory()));
         } catch (IOException failed) {
             throw new JournalException(

@@ -4,6 +4,7 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
@@ -83,7 +84,7 @@ public record DnsFallbackPlan(
         var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
         var redirects = new ArrayList<Redirect>();
         for (var address :
-                Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
+                Immutable.concat(path.servers(), path.clusterIps())) {
             var server = servers.stream().filter(address::hasFamilyOf).findFirst();
             var gateway = Cidr.gatewayFor(address, own.podCidrs());
             if (server.isPresent() && gateway.isPresent()) {

@@ -4,6 +4,7 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Problem;
@@ -311,7 +312,7 @@ public final class ServiceFrontendPlanner {
         }
         var touched = new TreeSet<>(newServices.changedSince(services));
         touched.addAll(newServices.candidatesOn(moved));
-        for (var node : Stream.concat(moved.stream(), rewritten.stream()).toList()) {
+        for (var node : Immutable.concat(moved, rewritten)) {
             var before = locality.view().pods(node).entries();
             var after = newLocality.view().pods(node).entries();
             var same =

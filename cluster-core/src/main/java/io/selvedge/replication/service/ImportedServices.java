@@ -4,6 +4,7 @@ package io.selvedge.replication.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.ServiceSpec;
@@ -255,9 +256,7 @@ public final class ImportedServices {
         boolean sameOwn =
                 Objects.equals(clusterSet.own(), before.clusterSet.own())
                         && clusterSet.host().equals(before.clusterSet.host());
-        var clusters = new TreeSet<>(sources.keySet());
-        clusters.addAll(before.sources.keySet());
-        for (var cluster : clusters) {
+        for (var cluster : Immutable.union(sources.keySet(), before.sources.keySet())) {
             var now = sources.get(cluster);
             var then = before.sources.get(cluster);
             if (sameOwn

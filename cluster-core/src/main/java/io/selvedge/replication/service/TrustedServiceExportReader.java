@@ -5,6 +5,7 @@ package io.selvedge.replication.service;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -93,9 +94,7 @@ public final class TrustedServiceExportReader {
         if (exports == before) {
             return null;
         }
-        var clusters = new TreeSet<>(before.copies().keySet());
-        clusters.addAll(exports.copies().keySet());
-        clusters.stream()
+        Immutable.union(before.copies().keySet(), exports.copies().keySet()).stream()
                 .filter(cluster -> exports.of(cluster) != before.of(cluster))
                 .forEach(this::applyBudget);
         return withinBudget;
@@ -132,9 +131,7 @@ public final class TrustedServiceExportReader {
     }
 
     private void updateLimits(IndexedRecordSet stored) {
-        var names = new TreeSet<>(limits.keySet());
-        names.addAll(clusterSet.clusters().keySet());
-        for (var name : names) {
+        for (var name : Immutable.union(limits.keySet(), clusterSet.clusters().keySet())) {
             var cluster = clusterSet.clusters().get(name);
             var current =
                     cluster == null ? null : ValidationInputs.of(cluster, clusterSet.translation());

@@ -9,6 +9,7 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,8 +93,7 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     /** Returns a result that lists the warnings among the given errors as notes. */
     private static ValidationResult of(
             List<ManifestError> errors, String successMessage, List<String> notes) {
-        var allNotes = new ArrayList<>(notes);
-        allNotes.addAll(format(errors.stream().filter(ManifestError::isWarning).toList()));
+        var allNotes = Immutable.concat(notes, format(errors.stream().filter(ManifestError::isWarning).toList()));
         return new ValidationResult(
                 format(errors.stream().filter(error -> !error.isWarning()).toList()),
                 successMessage,

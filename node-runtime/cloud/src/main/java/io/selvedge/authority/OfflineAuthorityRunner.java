@@ -19,6 +19,7 @@ import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.LastGoodObjectsFile;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -133,8 +134,7 @@ public final class OfflineAuthorityRunner {
             var all = new ArrayList<>(problems);
             all.addAll(reconciler.reconcile(desired));
             all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
-            var published = new ArrayList<>(reconciler.published());
-            published.addAll(reconciler.publishedPolicies());
+            var published = Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
             return new Result.Enrolled(published, Texts.of(all));
         } catch (JournalException | IntentReconciler.NoReplyException failure) {
             throw new IOException(failure.getMessage(), failure);

@@ -4,6 +4,7 @@ package io.selvedge.dryrun;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
@@ -304,7 +305,7 @@ final class PolicyPeerGrouper {
     /** Returns an address of a CIDR outside its listed subnets and the cluster, or null. */
     private @Nullable IpAddress representative(Cidr cidr) {
         return firstOutside(
-                cidr, Stream.concat(subnets(cidr).stream(), clusterCidrs.stream()).toList());
+                cidr, Immutable.concat(subnets(cidr), clusterCidrs));
     }
 
     private static @Nullable IpAddress firstOutside(Cidr cidr, List<Cidr> excluded) {

@@ -18,6 +18,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
@@ -121,9 +122,7 @@ public record AuthorityDirectory(Path path) {
         Files.createDirectories(registrations.directory());
         var registered = rebuilder.registered();
         var revoked = rebuilder.revoked();
-        var names = new TreeSet<>(registered.keySet());
-        names.addAll(revoked.keySet());
-        for (var name : names) {
+        for (var name : Immutable.union(registered.keySet(), revoked.keySet())) {
             if (!registrations.has(name)) {
                 var revokedKeys = revoked.getOrDefault(name, new TreeSet<>());
                 registrations.put(name, new RegisteredNode(registered.get(name), revokedKeys));

@@ -144,7 +144,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
      * @param reason the message, or an empty string to clear it
      */
     public boolean recordFailure(String reason) throws IOException {
-        var text = reason.substring(0, Math.min(reason.length(), FAILURE_LENGTH_MAX));
+        var text = Texts.truncate(reason, FAILURE_LENGTH_MAX);
         if (text.equals(failure())) {
             return false;
         }

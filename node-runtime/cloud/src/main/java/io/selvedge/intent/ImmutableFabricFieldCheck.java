@@ -4,6 +4,7 @@ package io.selvedge.intent;
 
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import java.util.ArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +36,7 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
         if (fabricCidr != null
                 && result instanceof IntentResult.Loaded(var intent, var errors, var good)
                 && intent.fabric().fabricCidr() == null) {
-            var all = new ArrayList<>(errors);
-            all.addAll(new ReservedCidrs(good).overlapping(fabricCidr));
-            return new IntentResult.Loaded(intent, all, good);
+            return new IntentResult.Loaded(intent, Immutable.concat(errors, new ReservedCidrs(good).overlapping(fabricCidr)), good);
         }
         return result;
     }

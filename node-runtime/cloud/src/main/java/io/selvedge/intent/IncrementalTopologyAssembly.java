@@ -9,6 +9,7 @@ import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.IpAddress;
@@ -337,7 +338,6 @@ final class IncrementalTopologyAssembly {
 
     private static List<IpAddress> externalAddresses(DeclaredObject object) {
         var exposure = ((OfService) object).spec().exposure();
-        return Stream.concat(exposure.externalIps().stream(), exposure.loadBalancerIps().stream())
-                .toList();
+        return Immutable.concat(exposure.externalIps(), exposure.loadBalancerIps());
     }
 }

@@ -11,6 +11,7 @@ import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -452,8 +453,7 @@ public final class IntentAssembler {
                 shared.put(community.name(), members);
             }
         }
-        var nodeCidrs = new TreeSet<>(fabric.nodeCidrs().cloud());
-        nodeCidrs.addAll(fabric.nodeCidrs().edges());
+        var nodeCidrs = Immutable.union(fabric.nodeCidrs().cloud(), fabric.nodeCidrs().edges());
         return new ClusterSetIntent(
                 fabric.zone(),
                 fabric.region(),

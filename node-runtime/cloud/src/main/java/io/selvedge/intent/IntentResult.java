@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import java.util.List;
 import java.util.stream.Stream;
@@ -48,7 +49,7 @@ public sealed interface IntentResult {
     /** Returns a loaded result with additional errors. Other results are returned unchanged. */
     default IntentResult with(List<ManifestError> more) {
         return this instanceof Loaded(var intent, var errors, var good)
-                ? new Loaded(intent, Stream.concat(errors.stream(), more.stream()).toList(), good)
+                ? new Loaded(intent, Immutable.concat(errors, more), good)
                 : this;
     }
 

@@ -10,6 +10,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -242,8 +243,7 @@ final class ServiceExternalAddressFilter {
                                     .limit(MAX_NOTES)
                                     .map(each -> each.problem() + ": " + each.fix())
                                     .map(note ->
-                                            note.substring(
-                                                    0, Math.min(note.length(), MAX_NOTE_LENGTH)))
+                                            Texts.truncate(note, MAX_NOTE_LENGTH))
                                     .toList());
             return new ServiceIntent(spec.withExposure(checked), intent.podsByNode());
         }

@@ -3,6 +3,7 @@
 package io.selvedge.driver;
 
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.model.Immutable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -43,9 +44,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
 
     /** Returns a runner for the network namespace that is mounted at a path. */
     public CommandRunner inNamespace(Path namespace) {
-        var words = new ArrayList<>(prefix);
-        words.addAll(List.of("nsenter", NAMESPACE_OPTION + namespace));
-        return new CommandRunner(words, timeout);
+        return new CommandRunner(Immutable.concat(prefix, List.of("nsenter", NAMESPACE_OPTION + namespace)), timeout);
     }
 
     /**
@@ -97,7 +96,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
      * @throws IOException if the program times out or exits with a non-zero code
      */
     public String run(String input, String... command) throws IOException {
-        var output = attempt(Map.of(), input, List.of(command));
+        var output = attempt(input, List.of(command));
         if (output.exit() != 0) {
             throw failed(List.of(command), output);
         }
@@ -116,14 +115,22 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
                         .formatted(String.join(" ", command), output.exit(), errorText));
     }
 
+    /** Runs a program without input, and returns its exit code instead of failing. */
+    public Output attempt(String... command) throws IOException {
+        return attempt("", List.of(command));
+    }
+
+    public Output attempt(String input, List<String> command) throws IOException {
+        return attempt(Map.of(), input, command);
+    }
+
     /**
      * Runs a program with the given standard input and additional environment variables. A non-zero
      * exit code is returned to the caller and is not treated as an error.
      */
     public Output attempt(Map<String, String> environment, String input, List<String> command)
             throws IOException {
-        var line = new ArrayList<>(prefix);
-        line.addAll(command);
+        var line = Immutable.concat(prefix, command);
         var builder = new ProcessBuilder(line);
         builder.environment().put("LC_ALL", "C");
         builder.environment().putAll(environment);

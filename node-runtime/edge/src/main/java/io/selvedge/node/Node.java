@@ -19,6 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.file.SecretFile;
 import io.selvedge.logging.LogToStderr;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxLimiter;
@@ -162,9 +163,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
             Function<Behavior<NodeGuardian.Message>, ActorSystem<NodeGuardian.Message>> system)
             throws IOException {
         var identity = NodeIdentity.load(settings.enrollment());
-        Files.createDirectories(
-                settings.dataDir(),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        SecretFile.createDirectories(settings.dataDir());
         DataFormatVersionCheck.requireSupported(settings.dataDir());
         var lock = DirectoryLock.acquire(settings.dataDir());
         new SysctlBackup(settings.dataDir()).save(settings.cniBridge());

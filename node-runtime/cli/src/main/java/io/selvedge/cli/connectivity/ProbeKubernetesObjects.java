@@ -8,6 +8,7 @@ import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -86,7 +87,7 @@ final class ProbeKubernetesObjects {
                 return "%s %s"
                         .formatted(
                                 cause.path("reason").asText(),
-                                message.substring(0, Math.min(200, message.length())))
+                                Texts.truncate(message, 200))
                         .strip();
             }
         }

@@ -8,8 +8,10 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.file.SecretFile;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.setup.FirstConnectorSetup;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -46,7 +48,7 @@ record FabricKeyDirectory(Path directory) {
                 Path.of(
                         home,
                         ".selvedge",
-                        fabric + "-" + uid.substring(0, Math.min(8, uid.length()))));
+                        fabric + "-" + Texts.truncate(uid, 8)));
     }
 
     /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */
@@ -127,10 +129,7 @@ record FabricKeyDirectory(Path directory) {
     void create(String fabric) throws IOException {
         var root = directory.resolve("root");
         try {
-            Files.createDirectories(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            SecretFile.createDirectories(directory);
             var rootKey =
                     Files.exists(root)
                             ? new RootKeyDirectory(root)

@@ -11,6 +11,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
+import io.selvedge.model.Immutable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -414,8 +415,7 @@ final class HelmReleaseSteps implements AutoCloseable {
             if (!(options.timeout.total == null
                     ? poller.pauseUnlessStalled(progress.summary())
                     : poller.pause())) {
-                var details = new ArrayList<>(progress.obstacles());
-                details.addAll(progress.notes());
+                var details = Immutable.concat(progress.obstacles(), progress.notes());
                 throw new CommandException(
                         ExitCode.FAILED,
                         "%s: %s%s\nRun the same command again to continue."

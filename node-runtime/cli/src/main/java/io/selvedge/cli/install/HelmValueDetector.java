@@ -9,6 +9,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -210,7 +211,7 @@ final class HelmValueDetector {
                 name.substring(name.lastIndexOf('/') + 1)
                         .toLowerCase(Locale.ROOT)
                         .replaceAll("[^a-z0-9-]+", "-");
-        return label.substring(0, Math.min(label.length(), 63)).replaceAll("^-+|-+$", "");
+        return Texts.truncate(label, 63).replaceAll("^-+|-+$", "");
     }
 
     private JsonNode kubeadm() {

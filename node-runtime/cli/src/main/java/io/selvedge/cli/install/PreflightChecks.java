@@ -8,6 +8,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -206,8 +207,7 @@ final class PreflightChecks {
             }
         });
         if (!values.text("cluster.cniType").equals("calico")) {
-            var pods = new ArrayList<>(pools);
-            pods.addAll(ranges.getOrDefault("cluster.clusterCIDR", List.of()));
+            var pods = Immutable.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
             var outside =
                     nodeNames(node ->
                             KubernetesClusterFacts.cidrs(
@@ -326,7 +326,7 @@ final class PreflightChecks {
 
     /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
     List<DaemonSetPlacement> conflictingDaemonSets() {
-        return Stream.concat(cniOnEdges().stream(), kubeProxyOnEdges().stream()).toList();
+        return Immutable.concat(cniOnEdges(), kubeProxyOnEdges());
     }
 
     private List<DaemonSetPlacement> cniOnEdges() {

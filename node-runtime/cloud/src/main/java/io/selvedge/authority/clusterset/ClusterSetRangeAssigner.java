@@ -5,6 +5,7 @@ package io.selvedge.authority.clusterset;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Texts;
@@ -118,8 +119,7 @@ public final class ClusterSetRangeAssigner {
      * checked, because one member could otherwise prevent all further joins.
      */
     private Result check(MemberClusterRanges ranges, Collection<String> knownOverlaps, String fix) {
-        var overlaps = new TreeSet<>(overlaps(ranges));
-        overlaps.addAll(knownOverlaps);
+        var overlaps = Immutable.union(overlaps(ranges), knownOverlaps);
         if (!overlaps.isEmpty()) {
             return overlap(overlaps, fix);
         }

@@ -74,18 +74,14 @@ public record ClusterSetState(
 
     /** Returns this state with further {@link #hostedCidrs}. */
     ClusterSetState hosting(SortedSet<Cidr> cidrs) {
-        var all = new TreeSet<>(hostedCidrs);
-        all.addAll(cidrs);
-        return withHostedCidrs(all);
+        return withHostedCidrs(Immutable.union(hostedCidrs, cidrs));
     }
 
     /** Returns this state with further retained CIDRs, unless they have been released. */
     ClusterSetState retaining(SortedSet<Cidr> cidrs) {
-        var all = new TreeSet<>(retainedCidrs);
-        all.addAll(cidrs);
         return released
                 ? this
-                : new ClusterSetState(members, host, Cidr.merged(all), false, hostedCidrs);
+                : new ClusterSetState(members, host, Cidr.merged(Immutable.union(retainedCidrs, cidrs)), false, hostedCidrs);
     }
 
     /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */

@@ -133,8 +133,7 @@ public record MemberClusterRanges(
      */
     MemberClusterRanges withRealPodCidrs(SortedSet<Cidr> real) {
         var own = new AddressTranslation(translation.own(), new TreeMap<>());
-        var admitted = new TreeSet<>(realPodCidrs());
-        admitted.addAll(own.own().keySet());
+        var admitted = Immutable.union(realPodCidrs(), own.own().keySet());
         var pods = new TreeSet<Cidr>();
         for (var cidr : real) {
             var only = new TreeSet<>(List.of(cidr));

@@ -3,6 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.RemoteCidrLimits;
 import java.util.Collection;
 import java.util.List;
@@ -48,9 +49,7 @@ public final class PrefixTranslationRanges {
      * permit and that overlaps no used prefix, or null if there is none.
      */
     @Nullable Cidr lowestFree(Cidr like, RemoteCidrLimits limits, Collection<Cidr> used) {
-        var all = new TreeSet<>(used);
-        all.addAll(limits.local());
-        var taken = new TreeSet<>(Cidr.merged(all));
+        var taken = new TreeSet<>(Cidr.merged(Immutable.union(used, limits.local())));
         for (var range : Cidr.intersection(new TreeSet<>(rangesFor(like)), limits.allowed())) {
             var free = lowestFree(range, like.length(), taken);
             if (free != null) {

@@ -64,10 +64,7 @@ public record AuthoritySecrets(List<Path> files) {
         for (int i = 0; i < Math.min(texts.size(), files.size()); i++) {
             var file = files.get(i);
             if (Files.notExists(file)) {
-                Files.createDirectories(
-                        file.toAbsolutePath().resolveSibling(""),
-                        PosixFilePermissions.asFileAttribute(
-                                PosixFilePermissions.fromString("rwx------")));
+                SecretFile.createDirectories(file.toAbsolutePath().resolveSibling(""));
                 AtomicFile.writeSecret(file, texts.get(i));
             } else if (!text(file).equals(texts.get(i).strip())) {
                 throw new IOException(

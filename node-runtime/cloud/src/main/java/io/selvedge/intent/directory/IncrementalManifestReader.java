@@ -6,6 +6,7 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.SortedDeclarationList;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,8 +46,7 @@ public final class IncrementalManifestReader {
         }
         parsed = next;
         files = now;
-        var parts = new ArrayList<>(List.of(ManifestDirectoryReader.oversizedFiles(now)));
-        parts.addAll(parsed.values());
+        var parts = Immutable.concat(List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
         var result =
                 new IntentSourceReadResult.Snapshot(
                         index(),

@@ -266,7 +266,7 @@ final class GlobalServiceObjects {
                 .put("reason", details.reason())
                 .put(
                         "message",
-                        message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH)));
+                        Texts.truncate(message, MAX_MESSAGE_LENGTH));
     }
 
     /** Adds the generation to conditions, and the time since which each has had its status. */

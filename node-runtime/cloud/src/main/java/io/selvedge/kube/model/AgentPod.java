@@ -4,6 +4,7 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.model.Texts;
 import java.util.List;
 import java.util.Set;
 
@@ -117,7 +118,7 @@ public record AgentPod(
             }
             if (!message.isEmpty()) {
                 return new ContainerFailure(
-                        message.substring(0, Math.min(message.length(), MAX_FAILURE_LENGTH)),
+                        Texts.truncate(message, MAX_FAILURE_LENGTH),
                         terminated.path("exitCode").asInt());
             }
         }

@@ -6,6 +6,7 @@ import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.RolloutState.NodeUpdate;
 import io.selvedge.kube.model.RolloutState.Stage;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Texts;
 import java.util.ArrayList;
@@ -125,8 +126,7 @@ public final class AgentRollingUpdate {
                                 name,
                                 isSameRelease ? update : update.enter(Stage.SUPERSEDED, now)));
         updates.keySet().retainAll(nodes.keySet());
-        var all = new TreeSet<>(pods.keySet());
-        all.addAll(updates.keySet());
+        var all = Immutable.union(pods.keySet(), updates.keySet());
         all.forEach(name -> observe(name, pods.get(name)));
 
         var canaries = all.stream().filter(this::isCanary).toList();

@@ -8,6 +8,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs.AgentPodSettings;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
@@ -164,8 +165,7 @@ final class PodTemplates {
 
     private static String name(String prefix, NodeFacts node, String content) {
         var nodePart =
-                node.name()
-                        .substring(0, Math.min(node.name().length(), NODE_NAME_MAX))
+                Texts.truncate(node.name(), NODE_NAME_MAX)
                         .replace('.', '-');
         return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
     }

@@ -16,6 +16,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.FabEdgeRollbackPod;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Texts;
 import java.io.IOException;
@@ -81,7 +82,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                 new FabEdgeClusterSetMigration(
                         operator.isMember(),
                         intent,
-                        Stream.concat(topology.stream(), others.stream()).toList());
+                        Immutable.concat(topology, others));
         var edges =
                 intent.nodes().values().stream()
                         .filter(node -> MigrationReport.isEdge(intent, node.name()))

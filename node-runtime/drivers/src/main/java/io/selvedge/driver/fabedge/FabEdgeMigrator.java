@@ -182,7 +182,7 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
                                         .formatted(
                                                 verb, route.replace(" linkdown", ""), ROUTE_TABLE))
                         .collect(Collectors.joining());
-        host.attempt(Map.of(), batch, List.of("ip", family, "-force", "-batch", "-"));
+        host.attempt(batch, List.of("ip", family, "-force", "-batch", "-"));
     }
 
     private FabEdgeIptablesScripts chains(IptablesVariant variant) throws IOException {
@@ -227,7 +227,7 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
      * @throws IOException if the program is not installed
      */
     private String stdoutOf(String... command) throws IOException {
-        return host.attempt(Map.of(), "", List.of(command)).stdout();
+        return host.attempt(command).stdout();
     }
 
     private String readBackup(String name) throws IOException {

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import static io.selvedge.driver.ip.IpJsonParser.cidr;
-import static io.selvedge.driver.ip.IpJsonParser.number;
-import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
@@ -29,14 +26,14 @@ final class ForeignRouteDetector {
      */
     static @Nullable Problem firstConflict(
             PodBridge pods,
-            List<Map<String, Object>> rules,
-            List<Map<String, Object>> routes,
+            List<IpObject> rules,
+            List<IpObject> routes,
             boolean v6) {
         var clusters =
                 routes.stream()
                         .filter(route ->
-                                isManaged(route) && text(route, "type").equals("unreachable"))
-                        .map(route -> cidr(text(route, "dst"), null, v6))
+                                isManaged(route) && route.is("type", "unreachable"))
+                        .map(route -> route.cidr("dst", v6))
                         .toList();
         var podCidrs = List.copyOf(pods.podCidrs());
         // Routes to the pod gateway addresses are not conflicts. The node also assigns these
@@ -54,24 +51,24 @@ final class ForeignRouteDetector {
                                 Problem.error(
                                         "a foreign routing rule takes precedence over Selvedge's rules for some pods",
                                         "inspect it with '%s rule show priority %d'"
-                                                .formatted(ip, number(rule, "priority"))));
+                                                .formatted(ip, rule.number("priority"))));
         var byRoute =
                 routes.stream()
                         .filter(route ->
                                 !isManaged(route)
-                                        && !text(route, "dev").equals(pods.name())
+                                        && !route.is("dev", pods.name())
                                         && matchesSubset(route, "dst", podCidrs, v6))
-                        .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
+                        .filter(route -> !gateways.contains(route.cidr("dst", v6)))
                         .map(route ->
                                 Problem.error(
                                         "a foreign route diverts packets for this node's pods",
                                         "remove it with '%s route del %s'"
-                                                .formatted(ip, text(route, "dst"))));
+                                                .formatted(ip, route.text("dst"))));
         return Stream.concat(byRule, byRoute).findFirst().orElse(null);
     }
 
-    private static boolean isManaged(Map<String, Object> entry) {
-        return text(entry, "protocol").equals(Integer.toString(IpBatch.PROTOCOL));
+    private static boolean isManaged(IpObject entry) {
+        return entry.is("protocol", Integer.toString(IpBatch.PROTOCOL));
     }
 
     /**
@@ -80,12 +77,12 @@ final class ForeignRouteDetector {
      * probes, whose failure reveals the problem.
      */
     private static boolean matchesSubset(
-            Map<String, Object> entry, String side, List<Cidr> prefixes, boolean v6) {
-        var value = text(entry, side);
+            IpObject entry, String side, List<Cidr> prefixes, boolean v6) {
+        var value = entry.text(side);
         if (value.isEmpty() || value.equals("all")) {
             return false;
         }
-        var part = cidr(value, entry.get(side + "len"), v6);
+        var part = entry.cidr(side, v6);
         return prefixes.stream().anyMatch(prefix -> prefix.contains(part) && !prefix.equals(part));
     }
 }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import static io.selvedge.driver.ip.IpJsonParser.number;
-import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
@@ -27,7 +25,7 @@ import java.util.stream.Stream;
  *
  * @param rules the output of {@code ip -j -d rule show} for one address family
  */
-record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
+record ForeignRuleBypassPlanner(List<IpObject> rules, boolean v6) {
     private record Jump(Cidr to, long priority, long target) {
         String ruleSpec() {
             return "to %s goto %d priority %d".formatted(to, target, priority) + IpBatch.OWNER;
@@ -68,8 +66,8 @@ record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
      * case if it comes before Selvedge's rule for the tunnel routes and no {@code goto} rule skips
      * it.
      */
-    boolean isReached(Map<String, Object> rule) {
-        long priority = number(rule, "priority");
+    boolean isReached(IpObject rule) {
+        long priority = rule.number("priority");
         return priority < HostNetworkSettings.PATH_PRIORITY
                 && (priority >= HostNetworkSettings.FIRST_PRIORITY
                         || current().stream().noneMatch(jump -> jump.priority() < priority));
@@ -93,50 +91,50 @@ record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
                 rules.stream()
                         .filter(rule ->
                                 !IpJsonParser.isManagedRule(rule)
-                                        && number(rule, "priority") > 1
-                                        && number(rule, "priority")
+                                        && rule.number("priority") > 1
+                                        && rule.number("priority")
                                                 < HostNetworkSettings.FIRST_PRIORITY
                                         && mayMatch(rule, protectedPrefixes))
                         .toList();
         if (foreignRules.isEmpty()
-                || foreignRules.stream().anyMatch(rule -> text(rule, "table").equals("local"))) {
+                || foreignRules.stream().anyMatch(rule -> rule.is("table", "local"))) {
             return List.of();
         }
-        long before = number(foreignRules.getFirst(), "priority") - 1;
+        long before = foreignRules.getFirst().number("priority") - 1;
         long target =
                 managedRules()
-                        .mapToLong(rule -> number(rule, "priority"))
+                        .mapToLong(rule -> rule.number("priority"))
                         .filter(priority -> priority >= HostNetworkSettings.FIRST_PRIORITY)
                         .min()
                         .orElse(HostNetworkSettings.LAST_PRIORITY);
         return protectedPrefixes.stream().map(to -> new Jump(to, before, target)).toList();
     }
 
-    private boolean mayMatch(Map<String, Object> rule, Set<Cidr> prefixes) {
-        return !rule.containsKey("dst")
-                || rule.containsKey("not")
+    private boolean mayMatch(IpObject rule, Set<Cidr> prefixes) {
+        return !rule.has("dst")
+                || rule.has("not")
                 || prefixes.stream().anyMatch(to(rule)::overlaps);
     }
 
     private List<Jump> current() {
         return managedRules()
-                .filter(rule -> rule.containsKey("goto"))
-                .map(rule -> new Jump(to(rule), number(rule, "priority"), number(rule, "goto")))
+                .filter(rule -> rule.has("goto"))
+                .map(rule -> new Jump(to(rule), rule.number("priority"), rule.number("goto")))
                 .toList();
     }
 
     private Set<Cidr> protectedPrefixes() {
         return managedRules()
-                .filter(rule -> number(rule, "priority") == HostNetworkSettings.LAST_PRIORITY)
+                .filter(rule -> rule.number("priority") == HostNetworkSettings.LAST_PRIORITY)
                 .map(this::to)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private Stream<Map<String, Object>> managedRules() {
+    private Stream<IpObject> managedRules() {
         return rules.stream().filter(IpJsonParser::isManagedRule);
     }
 
-    private Cidr to(Map<String, Object> rule) {
-        return IpJsonParser.cidr(text(rule, "dst"), rule.get("dstlen"), v6);
+    private Cidr to(IpObject rule) {
+        return rule.cidr("dst", v6);
     }
 }

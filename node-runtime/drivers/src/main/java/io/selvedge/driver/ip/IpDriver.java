@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
@@ -60,7 +61,7 @@ public final class IpDriver implements Driver<IpResource> {
     /** The pod bridges found by the last call to {@link #observe}. */
     private List<IpResource.PodBridge> bridges = List.of();
 
-    private List<Map<String, Object>> observedLinks = List.of();
+    private List<IpObject> observedLinks = List.of();
     private int routeCount;
     private final KernelReadCache<KernelStateListing> listings;
     private final KernelReadCache<Optional<Problem>> foreignRoutes;
@@ -73,9 +74,9 @@ public final class IpDriver implements Driver<IpResource> {
      * @param kernelRoutes the routes that the kernel has created for addresses
      */
     private record KernelStateListing(
-            List<Map<String, Object>> links,
+            List<IpObject> links,
             List<IpResource> resources,
-            List<Map<String, Object>> kernelRoutes) {}
+            List<IpObject> kernelRoutes) {}
 
     /**
      * The reason why the overlay could not be set up since the last call to {@link #observe}. It is
@@ -119,10 +120,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     /** Returns the names of all sysctls that this driver may change for a forwarding device. */
     public static List<String> settingsOf(String device) {
-        return Stream.concat(
-                        ForwardingSysctls.settings(device).keySet().stream(),
-                        LinkMisconfigDetector.settings(device).stream())
-                .toList();
+        return Immutable.concat(ForwardingSysctls.settings(device).keySet(), LinkMisconfigDetector.settings(device));
     }
 
     @Override
@@ -215,9 +213,7 @@ public final class IpDriver implements Driver<IpResource> {
         if (!earlyFixes.isEmpty()) {
             // An error must not prevent adding the routes that block unencrypted traffic.
             // repairDevices() retries these fixes and reports errors.
-            commands.attempt(
-                    Map.of(),
-                    String.join("\n", earlyFixes) + "\n",
+            commands.attempt(String.join("\n", earlyFixes) + "\n",
                     List.of("ip", "-force", "-batch", "-"));
         }
         writeSysctls(LinkMisconfigDetector.ipv6Sysctls(diff));
@@ -238,7 +234,7 @@ public final class IpDriver implements Driver<IpResource> {
         var absent =
                 forwarders.stream()
                         .filter(device ->
-                                links.stream().noneMatch(link -> device.equals(link.get("ifname"))))
+                                links.stream().noneMatch(link -> link.is("ifname", device)))
                         .flatMap(device -> settingsOf(device).stream())
                         .toList();
         writeSysctls(
@@ -265,9 +261,9 @@ public final class IpDriver implements Driver<IpResource> {
 
     /** Creates the overlay device, or restores the state and MTU of the existing device. */
     private void createOverlayDevice(
-            IpResource.OverlayDevice device, List<Map<String, Object>> links) throws IOException {
+            IpResource.OverlayDevice device, List<IpObject> links) throws IOException {
         var name = device.name();
-        if (links.stream().noneMatch(link -> name.equals(link.get("ifname")))) {
+        if (links.stream().noneMatch(link -> link.is("ifname", name))) {
             // ESP protects the outer packets, so they need no UDP checksum.
             batch(
                     "link add dev %s type vxlan external gpe dstport %d udp6zerocsumrx"
@@ -286,7 +282,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     private void batch(String line, String failure) throws IOException {
-        var output = commands.attempt(Map.of(), line + "\n", List.of("ip", "-batch", "-"));
+        var output = commands.attempt(line + "\n", List.of("ip", "-batch", "-"));
         if (output.exit() != 0) {
             throw new IOException(
                     "%s (%s)".formatted(failure, output.stderr().lines().findFirst().orElse("")));
@@ -311,7 +307,7 @@ public final class IpDriver implements Driver<IpResource> {
         batch(linkFixes(listing.links()));
     }
 
-    private List<String> linkFixes(List<Map<String, Object>> links) {
+    private List<String> linkFixes(List<IpObject> links) {
         return forwarders.stream()
                 .flatMap(each -> LinkMisconfigDetector.linkFixes(links, each).stream())
                 .toList();
@@ -325,9 +321,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     private void writeSysctls(List<String> assignments) throws IOException {
         if (!assignments.isEmpty()) {
-            var command = new ArrayList<>(List.of("sysctl", "-q", "-w"));
-            command.addAll(assignments);
-            commands.run("", command.toArray(String[]::new));
+            commands.run("", Immutable.concat(List.of("sysctl", "-q", "-w"), assignments).toArray(String[]::new));
         }
     }
 
@@ -386,8 +380,7 @@ public final class IpDriver implements Driver<IpResource> {
      */
     private List<String> overridingRoutes(String family) throws IOException {
         var table = Integer.toString(HostNetworkSettings.PATH_TABLE);
-        var command = List.of("ip", "-j", family, "route", "show", "table", table);
-        var listed = commands.attempt(Map.of(), "", command);
+        var listed = commands.attempt("ip", "-j", family, "route", "show", "table", table);
         return listed.exit() == 0
                 ? IpJsonParser.overridingRoutes(
                         IpJsonParser.objects(listed.stdout()), family.equals("-6"))
@@ -414,20 +407,20 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    private void probe(HostResourceDiff<IpResource> diff, List<Map<String, Object>> links)
+    private void probe(HostResourceDiff<IpResource> diff, List<IpObject> links)
             throws IOException {
         var added = diff.added(IpResource.ProbeNetns.class);
         if (!added.isEmpty()) {
             var veth = ProbePodNamespace.VETH_NAME;
             probe.create(
                     added.getFirst(),
-                    links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));
+                    links.stream().anyMatch(link -> link.is("ifname", veth)));
         } else if (!diff.removed(IpResource.ProbeNetns.class).isEmpty()) {
             probe.remove();
         }
     }
 
-    private List<Map<String, Object>> list(String... arguments) throws IOException {
+    private List<IpObject> list(String... arguments) throws IOException {
         return IpJsonParser.objects(commands.run("", ip("-j", arguments)));
     }
 
@@ -439,7 +432,7 @@ public final class IpDriver implements Driver<IpResource> {
         command.addAll(List.of(family));
         command.addAll(List.of("-batch", "-"));
         var input = String.join("\n", lines) + "\n";
-        var output = commands.attempt(Map.of(), input, command);
+        var output = commands.attempt(input, command);
         if (output.exit() != 0) {
             throw new IOException(
                     ("%s (batch: %s); if a foreign device, address or route"
@@ -458,9 +451,7 @@ public final class IpDriver implements Driver<IpResource> {
      * ignores router advertisements.
      */
     private void keepRouterAdvertisements() throws IOException {
-        var command = List.of("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$");
-        var assignments =
-                commands.attempt(Map.of(), "", command)
+        var assignments = commands.attempt("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$")
                         .stdout()
                         .lines()
                         .filter(line -> line.endsWith(" = 1"))
@@ -476,8 +467,6 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     private static String[] ip(String option, String... arguments) {
-        var command = new ArrayList<>(List.of("ip", option));
-        command.addAll(List.of(arguments));
-        return command.toArray(String[]::new);
+        return Immutable.concat(List.of("ip", option), List.of(arguments)).toArray(String[]::new);
     }
 }

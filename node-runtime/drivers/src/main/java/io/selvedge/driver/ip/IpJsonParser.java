@@ -49,23 +49,23 @@ final class IpJsonParser {
         return Files.exists(IPV6);
     }
 
-    static List<Map<String, Object>> objects(String json) throws IOException {
+    static List<IpObject> objects(String json) throws IOException {
         if (json.isBlank()) {
             return List.of();
         }
         var renamed = ENCAP_DESTINATION.matcher(json).replaceAll("$1\"encap-dst\":");
-        return PARSER.listFrom(renamed).stream().map(IpJsonParser::object).toList();
+        return PARSER.listFrom(renamed).stream().map(IpObject::of).toList();
     }
 
     /**
      * Returns the managed devices that are up and the addresses of all managed devices, from {@code
      * ip -j -d address show}.
      */
-    static Stream<IpResource> devices(List<Map<String, Object>> links) {
+    static Stream<IpResource> devices(List<IpObject> links) {
         return links.stream()
                 .filter(IpJsonParser::isManaged)
                 .flatMap(link -> {
-                    var name = text(link, "ifname");
+                    var name = link.text("ifname");
                     if (kind(link).equals("vxlan")) {
                         return Stream.of(
                                         OverlayDevice.BETWEEN_CLUSTERS,
@@ -73,7 +73,7 @@ final class IpJsonParser {
                                 .filter(each ->
                                         each.name().equals(name)
                                                 && isUp(link)
-                                                && number(link, "mtu") == each.mtu());
+                                                && link.number("mtu") == each.mtu());
                     }
                     var device = Stream.<IpResource>of(new IpResource.FabricDevice(name));
                     var addresses =
@@ -87,9 +87,9 @@ final class IpJsonParser {
      * Returns the pod bridge, provided that it is up and each of its global addresses is the
      * gateway address of its prefix.
      */
-    static Stream<IpResource.PodBridge> podBridges(List<Map<String, Object>> links) {
+    static Stream<IpResource.PodBridge> podBridges(List<IpObject> links) {
         return links.stream()
-                .filter(link -> text(link, "ifalias").equals(IpDriver.PODS_ALIAS) && isUp(link))
+                .filter(link -> link.is("ifalias", IpDriver.PODS_ALIAS) && isUp(link))
                 .flatMap(link -> {
                     var cidrs = new TreeSet<Cidr>();
                     for (var entry : globalAddresses(link).toList()) {
@@ -101,7 +101,7 @@ final class IpJsonParser {
                     }
                     return cidrs.isEmpty()
                             ? Stream.of()
-                            : Stream.of(new IpResource.PodBridge(text(link, "ifname"), cidrs));
+                            : Stream.of(new IpResource.PodBridge(link.text("ifname"), cidrs));
                 });
     }
 
@@ -109,18 +109,18 @@ final class IpJsonParser {
      * Returns whether a bridge with the planned name belongs to another network: it lacks
      * Selvedge's alias and has an address that is not a planned gateway.
      */
-    static boolean isForeignBridge(List<Map<String, Object>> links, IpResource.PodBridge pods) {
+    static boolean isForeignBridge(List<IpObject> links, IpResource.PodBridge pods) {
         return links.stream()
-                .filter(link -> text(link, "ifname").equals(pods.name()))
-                .filter(link -> !text(link, "ifalias").equals(IpDriver.PODS_ALIAS))
+                .filter(link -> link.is("ifname", pods.name()))
+                .filter(link -> !link.is("ifalias", IpDriver.PODS_ALIAS))
                 .flatMap(IpJsonParser::globalAddresses)
                 .map(IpJsonParser::gatewayOf)
                 .anyMatch(cidr -> cidr == null || !pods.podCidrs().contains(cidr));
     }
 
-    private static @Nullable Cidr gatewayOf(Map<String, Object> entry) {
-        var address = IpAddress.parse(text(entry, "local"));
-        var cidr = Cidr.of(address, (int) number(entry, "prefixlen"));
+    private static @Nullable Cidr gatewayOf(IpObject entry) {
+        var address = IpAddress.parse(entry.text("local"));
+        var cidr = Cidr.of(address, (int) entry.number("prefixlen"));
         return cidr.gateway().equals(address) ? cidr : null;
     }
 
@@ -128,16 +128,16 @@ final class IpJsonParser {
      * Returns the probe pod, the network namespace that answers health probes, if both ends of its
      * veth are up. Its pod CIDRs are read from the interface alias.
      */
-    static Stream<IpResource.ProbeNetns> probePods(List<Map<String, Object>> links) {
+    static Stream<IpResource.ProbeNetns> probePods(List<IpObject> links) {
         return links.stream()
                 .filter(link ->
-                        text(link, "ifalias").startsWith(ProbePodNamespace.ALIAS_PREFIX)
-                                && list(link, "flags").contains("LOWER_UP"))
+                        link.text("ifalias").startsWith(ProbePodNamespace.ALIAS_PREFIX)
+                                && link.list("flags").contains("LOWER_UP"))
                 .map(link ->
                         new IpResource.ProbeNetns(
-                                text(link, "master"),
+                                link.text("master"),
                                 cidrs(
-                                        text(link, "ifalias")
+                                        link.text("ifalias")
                                                 .substring(
                                                         ProbePodNamespace.ALIAS_PREFIX.length()))));
     }
@@ -154,80 +154,80 @@ final class IpJsonParser {
      * Returns the veths that are up but not attached to any bridge. Veths with a global address are
      * excluded, because other CNI plugins create such routed veths on purpose.
      */
-    static List<Veth> detachedVeths(List<Map<String, Object>> links) {
-        return veths(links.stream().filter(link -> !link.containsKey("master")));
+    static List<Veth> detachedVeths(List<IpObject> links) {
+        return veths(links.stream().filter(link -> !link.has("master")));
     }
 
     /** Returns the veths that are attached to a bridge other than the given bridge. */
-    static List<Veth> vethsOnOtherBridges(String bridge, List<Map<String, Object>> links) {
+    static List<Veth> vethsOnOtherBridges(String bridge, List<IpObject> links) {
         return veths(
                 links.stream()
                         .filter(link ->
-                                link.containsKey("master")
-                                        && !text(link, "master").equals(bridge)));
+                                link.has("master")
+                                        && !link.is("master", bridge)));
     }
 
-    private static List<Veth> veths(Stream<Map<String, Object>> links) {
+    private static List<Veth> veths(Stream<IpObject> links) {
         return links.filter(link ->
-                        text(link, "ifname").startsWith("veth")
-                                && link.containsKey("link_netnsid")
-                                && list(link, "flags").contains("LOWER_UP")
+                        link.text("ifname").startsWith("veth")
+                                && link.has("link_netnsid")
+                                && link.list("flags").contains("LOWER_UP")
                                 && globalAddresses(link).findAny().isEmpty())
                 .map(link ->
                         new Veth(
-                                text(link, "ifname"),
-                                number(link, "link_netnsid"),
-                                number(link, "link_index")))
+                                link.text("ifname"),
+                                link.number("link_netnsid"),
+                                link.number("link_index")))
                 .toList();
     }
 
     /** Returns the names of network namespaces keyed by ID, from {@code ip -j netns list-id}. */
-    static Map<Long, String> namespaces(List<Map<String, Object>> ids) {
+    static Map<Long, String> namespaces(List<IpObject> ids) {
         return ids.stream()
-                .filter(each -> each.containsKey("name"))
+                .filter(each -> each.has("name"))
                 .collect(
                         Collectors.toMap(
-                                each -> number(each, "nsid"),
-                                each -> text(each, "name"),
+                                each -> each.number("nsid"),
+                                each -> each.text("name"),
                                 (one, _) -> one));
     }
 
     /** Returns the global addresses of the device with the given interface index. */
-    static Stream<IpAddress> addressesOf(List<Map<String, Object>> links, long index) {
+    static Stream<IpAddress> addressesOf(List<IpObject> links, long index) {
         return links.stream()
-                .filter(link -> number(link, "ifindex") == index)
+                .filter(link -> link.number("ifindex") == index)
                 .flatMap(IpJsonParser::globalAddresses)
-                .map(entry -> IpAddress.parse(text(entry, "local")));
+                .map(entry -> IpAddress.parse(entry.text("local")));
     }
 
     /**
      * Returns the global addresses of every bridge, such as {@code 10.42.1.1/24}, keyed by bridge
      * name.
      */
-    static Map<String, List<String>> bridges(List<Map<String, Object>> links) {
+    static Map<String, List<String>> bridges(List<IpObject> links) {
         return links.stream()
                 .filter(link -> kind(link).equals("bridge"))
                 .collect(
                         Collectors.toMap(
-                                link -> text(link, "ifname"),
+                                link -> link.text("ifname"),
                                 link ->
                                         globalAddresses(link)
                                                 .map(each ->
-                                                        IpAddress.parse(text(each, "local"))
+                                                        IpAddress.parse(each.text("local"))
                                                                 + "/"
-                                                                + number(each, "prefixlen"))
+                                                                + each.number("prefixlen"))
                                                 .toList()));
     }
 
-    private static Stream<Map<String, Object>> globalAddresses(Map<String, Object> link) {
+    private static Stream<IpObject> globalAddresses(IpObject link) {
         return addresses(link, Set.of("global"));
     }
 
-    private static Stream<Map<String, Object>> addresses(
-            Map<String, Object> link, Set<String> scopes) {
-        return list(link, "addr_info").stream()
-                .map(IpJsonParser::object)
-                .filter(entry -> scopes.contains(text(entry, "scope")));
+    private static Stream<IpObject> addresses(
+            IpObject link, Set<String> scopes) {
+        return link.list("addr_info").stream()
+                .map(IpObject::of)
+                .filter(entry -> scopes.contains(entry.text("scope")));
     }
 
     private static SortedSet<Cidr> cidrs(String joined) {
@@ -237,24 +237,24 @@ final class IpJsonParser {
     }
 
     /** Returns the unicast and unreachable routes, from {@code ip -j -d route show table all}. */
-    static Stream<Route> routes(List<Map<String, Object>> routes) {
+    static Stream<Route> routes(List<IpObject> routes) {
         return routes.stream()
                 .filter(route ->
                         table(route) > 0
-                                && Set.of("unicast", "unreachable").contains(text(route, "type")))
+                                && Set.of("unicast", "unreachable").contains(route.text("type")))
                 .map(IpJsonParser::route);
     }
 
-    private static Route route(Map<String, Object> route) {
-        boolean v6 = route.containsKey("pref");
-        long metric = number(route, "metric");
+    private static Route route(IpObject route) {
+        boolean v6 = route.has("pref");
+        long metric = route.number("metric");
         var encap = encapsulation(route);
         return new Route(
-                cidr(text(route, "dst"), null, v6),
+                route.cidr("dst", v6),
                 table(route),
                 metric < 0 || (v6 && metric == DEFAULT_METRIC_V6) ? 0 : metric,
                 tos(route),
-                text(route, "type").equals("unicast") ? optional(route, "dev", name -> name) : null,
+                route.is("type", "unicast") ? optional(route, "dev", name -> name) : null,
                 optional(route, "gateway", IpAddress::parse),
                 optional(route, "prefsrc", IpAddress::parse),
                 mtu(route),
@@ -268,65 +268,61 @@ final class IpJsonParser {
     }
 
     /** Returns the table of a route or rule, or 0 if it has none or the host has named it. */
-    private static int table(Map<String, Object> entry) {
-        var table = text(entry, "table");
+    private static int table(IpObject entry) {
+        var table = entry.text("table");
         return table.equals("main")
                 ? IpResource.MAIN_TABLE
                 : TABLE_NUMBER.matcher(table).matches() ? Integer.parseUnsignedInt(table) : 0;
     }
 
-    private static int tos(Map<String, Object> entry) {
-        return (int) Math.max(0, number(entry, "tos"));
+    private static int tos(IpObject entry) {
+        return (int) Math.max(0, entry.number("tos"));
     }
 
     private static <T> @Nullable T optional(
-            Map<String, Object> object, String name, Function<String, T> parser) {
-        return object.containsKey(name) ? parser.apply(text(object, name)) : null;
+            IpObject object, String name, Function<String, T> parser) {
+        return object.has(name) ? parser.apply(object.text(name)) : null;
     }
 
     /** Returns the encapsulation of a route. Newer versions of ip(8) print it as an object. */
-    private static Map<String, Object> encapsulation(Map<String, Object> route) {
-        return switch (route.get("encap")) {
-            case Map<?, ?> nested -> object(nested);
-            case String _ -> route;
-            case null, default -> Map.of();
-        };
+    private static IpObject encapsulation(IpObject route) {
+        return route.fields().get("encap") instanceof String ? route : route.object("encap");
     }
 
-    private static String outerDestination(Map<String, Object> route) {
-        return text(encapsulation(route), route.containsKey("encap-dst") ? "encap-dst" : "dst");
+    private static String outerDestination(IpObject route) {
+        return encapsulation(route).text(route.has("encap-dst") ? "encap-dst" : "dst");
     }
 
     /**
      * Returns the managed routing rules, from {@code ip -j -d rule show} for one address family.
      */
-    static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
+    static Stream<IpResource> rules(List<IpObject> rules, boolean v6) {
         return Stream.concat(
                 rules.stream()
                         .filter(IpJsonParser::isManagedRule)
                         .filter(rule ->
-                                table(rule) > 0 || text(rule, "action").equals("unreachable"))
+                                table(rule) > 0 || rule.is("action", "unreachable"))
                         .map(rule -> rule(rule, v6)),
                 new ForeignRuleBypassPlanner(rules, v6).precedences());
     }
 
-    static boolean isManagedRule(Map<String, Object> rule) {
-        return text(rule, "protocol").equals(PROTOCOL);
+    static boolean isManagedRule(IpObject rule) {
+        return rule.is("protocol", PROTOCOL);
     }
 
-    private static Rule rule(Map<String, Object> rule, boolean v6) {
+    private static Rule rule(IpObject rule, boolean v6) {
         return new Rule(
                 v6,
-                text(rule, "src").equals("all")
+                rule.is("src", "all")
                         ? null
-                        : cidr(text(rule, "src"), rule.get("srclen"), v6),
-                optional(rule, "dst", to -> cidr(to, rule.get("dstlen"), v6)),
+                        : rule.cidr("src", v6),
+                rule.has("dst") ? rule.cidr("dst", v6) : null,
                 optional(rule, "iif", name -> name),
                 optional(rule, "oif", name -> name),
                 tos(rule),
                 table(rule),
-                rule.containsKey("suppress_prefixlen"),
-                (int) number(rule, "priority"));
+                rule.has("suppress_prefixlen"),
+                (int) rule.number("priority"));
     }
 
     /**
@@ -335,18 +331,18 @@ final class IpJsonParser {
      *
      * @param routes the output of {@code ip -j route show table 219} for one address family
      */
-    static List<String> overridingRoutes(List<Map<String, Object>> routes, boolean v6) {
+    static List<String> overridingRoutes(List<IpObject> routes, boolean v6) {
         var managed =
                 routes.stream()
-                        .filter(route -> text(route, "protocol").equals(PROTOCOL))
+                        .filter(route -> route.is("protocol", PROTOCOL))
                         .map(route -> RoutePrecedence.of(route, v6))
                         .toList();
         var foreign = new TreeMap<Cidr, String>();
         for (var route : routes) {
             var other = RoutePrecedence.of(route, v6);
-            if (!text(route, "protocol").equals(PROTOCOL)
+            if (!route.is("protocol", PROTOCOL)
                     && managed.stream().anyMatch(other::precedes)) {
-                var device = text(route, "dev"); // empty for blackhole and multipath routes
+                var device = route.text("dev"); // empty for blackhole and multipath routes
                 foreign.put(
                         other.to, device.isEmpty() ? "" + other.to : other.to + " dev " + device);
             }
@@ -359,8 +355,8 @@ final class IpJsonParser {
      * metric breaks a tie.
      */
     private record RoutePrecedence(Cidr to, long metric) {
-        static RoutePrecedence of(Map<String, Object> route, boolean v6) {
-            return new RoutePrecedence(cidr(text(route, "dst"), null, v6), number(route, "metric"));
+        static RoutePrecedence of(IpObject route, boolean v6) {
+            return new RoutePrecedence(route.cidr("dst", v6), route.number("metric"));
         }
 
         /**
@@ -372,91 +368,54 @@ final class IpJsonParser {
         }
     }
 
-    private static int mtu(Map<String, Object> route) {
-        return list(route, "metrics").stream()
-                .map(IpJsonParser::object)
-                .filter(metric -> metric.containsKey("mtu"))
-                .mapToInt(metric -> (int) number(metric, "mtu"))
+    private static int mtu(IpObject route) {
+        return route.list("metrics").stream()
+                .map(IpObject::of)
+                .filter(metric -> metric.has("mtu"))
+                .mapToInt(metric -> (int) metric.number("mtu"))
                 .findFirst()
                 .orElse(0);
     }
 
-    static boolean isUp(Map<String, Object> link) {
+    static boolean isUp(IpObject link) {
         return hasFlag(link, "UP");
     }
 
-    static boolean hasFlag(Map<String, Object> link, String flag) {
-        return list(link, "flags").contains(flag);
+    static boolean hasFlag(IpObject link, String flag) {
+        return link.list("flags").contains(flag);
     }
 
     /**
      * Returns whether a link is up but its bridge port is disabled, so that the bridge forwards
      * none of its traffic.
      */
-    static boolean isDisabledPort(Map<String, Object> link) {
-        return text(link, "operstate").equals("UP")
-                && link.get("linkinfo") instanceof Map<?, ?> info
-                && info.get("info_slave_data") instanceof Map<?, ?> port
-                && "disabled".equals(port.get("state"));
+    static boolean isDisabledPort(IpObject link) {
+        return link.is("operstate", "UP")
+                && link.object("linkinfo").object("info_slave_data").is("state", "disabled");
     }
 
-    static boolean hasLinkLocal(Map<String, Object> link) {
+    static boolean hasLinkLocal(IpObject link) {
         return addresses(link, Set.of("link"))
-                .anyMatch(entry -> text(entry, "family").equals("inet6"));
+                .anyMatch(entry -> entry.is("family", "inet6"));
     }
 
-    static String kind(Map<String, Object> link) {
-        return link.get("linkinfo") instanceof Map<?, ?> info
-                ? text(object(info), "info_kind")
-                : "";
+    static String kind(IpObject link) {
+        return link.object("linkinfo").text("info_kind");
     }
 
-    private static boolean isManaged(Map<String, Object> link) {
-        return text(link, "ifalias").equals(IpBatch.ALIAS);
+    private static boolean isManaged(IpObject link) {
+        return link.is("ifalias", IpBatch.ALIAS);
     }
 
-    private static Stream<IpResource> address(Map<String, Object> entry, String device) {
-        var address = IpAddress.parse(text(entry, "local"));
-        return number(entry, "prefixlen") == address.bits()
+    private static Stream<IpResource> address(IpObject entry, String device) {
+        var address = IpAddress.parse(entry.text("local"));
+        return entry.number("prefixlen") == address.bits()
                 ? Stream.of(new IpResource.Address(address, device))
                 : Stream.of();
     }
 
-    /**
-     * Parses a prefix as printed by ip(8), which omits the length of a single address and prints
-     * "default" for the default route.
-     */
-    static Cidr cidr(String text, @Nullable Object length, boolean v6) {
-        if (text.equals("default")) {
-            return Cidr.parse(v6 ? "::/0" : "0.0.0.0/0");
-        }
-        if (text.contains("/")) {
-            return Cidr.parse(text);
-        }
-        var address = IpAddress.parse(text);
-        return length instanceof Number bits
-                ? new Cidr(address, bits.intValue())
-                : address.asCidr();
-    }
 
-    static String text(Map<String, Object> object, String name) {
-        return Objects.toString(object.get(name), "");
-    }
 
-    static long number(Map<String, Object> object, String name) {
-        return switch (object.get(name)) {
-            case Number number -> number.longValue();
-            case String hex when hex.startsWith("0x") -> Long.decode(hex);
-            case null, default -> -1;
-        };
-    }
 
-    private static List<?> list(Map<String, Object> object, String name) {
-        return object.get(name) instanceof List<?> list ? list : List.of();
-    }
 
-    @SuppressWarnings("unchecked") // the keys of a JSON object are always strings
-    private static Map<String, Object> object(Object json) {
-        return (Map<String, Object>) json;
-    }
 }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import static io.selvedge.driver.ip.IpJsonParser.number;
-import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
@@ -27,8 +25,8 @@ import java.util.stream.Stream;
  * @param v6 whether the fabric uses IPv6
  */
 record LinkMisconfigDetector(
-        List<Map<String, Object>> links,
-        List<Map<String, Object>> routes,
+        List<IpObject> links,
+        List<IpObject> routes,
         Map<String, String> values,
         boolean v6) {
     private static final Set<String> TUNNEL_KINDS = Set.of("tun", "xfrm");
@@ -83,19 +81,19 @@ record LinkMisconfigDetector(
      * device. They must run before addresses are added, because a device with a small MTU rejects
      * IPv6 addresses.
      */
-    static List<String> linkFixes(List<Map<String, Object>> links, String device) {
+    static List<String> linkFixes(List<IpObject> links, String device) {
         var lines = new ArrayList<String>();
         if (tunnel(links, device)
                 .anyMatch(link ->
                         !IpJsonParser.isUp(link)
-                                || number(link, "mtu") != HostNetworkSettings.TUNNEL_MTU)) {
+                                || link.number("mtu") != HostNetworkSettings.TUNNEL_MTU)) {
             lines.add(
                     "link set dev %s mtu %d up".formatted(device, HostNetworkSettings.TUNNEL_MTU));
         }
-        var ports = links.stream().filter(link -> text(link, "master").equals(device)).toList();
+        var ports = links.stream().filter(link -> link.is("master", device)).toList();
         long mtu =
                 ports.stream()
-                        .mapToLong(port -> number(port, "mtu"))
+                        .mapToLong(port -> port.number("mtu"))
                         .reduce(HostNetworkSettings.TUNNEL_MTU, Math::min);
         for (var bridge : bridge(links, device).toList()) {
             if (IpJsonParser.hasFlag(bridge, "NOARP")) {
@@ -106,14 +104,14 @@ record LinkMisconfigDetector(
                     .forEach(port ->
                             lines.add(
                                     "link set dev %s type bridge_slave state 3"
-                                            .formatted(text(port, "ifname"))));
-            if (number(bridge, "mtu") < mtu) {
+                                            .formatted(port.text("ifname"))));
+            if (bridge.number("mtu") < mtu) {
                 lines.add("link set dev %s mtu %d".formatted(device, mtu));
             }
             ports.stream()
                     .filter(port ->
-                            text(port, "ifname").startsWith("veth") && !IpJsonParser.isUp(port))
-                    .forEach(port -> lines.add("link set dev " + text(port, "ifname") + " up"));
+                            port.text("ifname").startsWith("veth") && !IpJsonParser.isUp(port))
+                    .forEach(port -> lines.add("link set dev " + port.text("ifname") + " up"));
         }
         return lines;
     }
@@ -159,28 +157,28 @@ record LinkMisconfigDetector(
                 : Stream.of(name + "=" + value);
     }
 
-    private static Stream<Map<String, Object>> tunnel(
-            List<Map<String, Object>> links, String device) {
+    private static Stream<IpObject> tunnel(
+            List<IpObject> links, String device) {
         return links.stream()
                 .filter(link ->
-                        text(link, "ifname").equals(device)
+                        link.is("ifname", device)
                                 && TUNNEL_KINDS.contains(IpJsonParser.kind(link)));
     }
 
-    private static Stream<Map<String, Object>> bridge(
-            List<Map<String, Object>> links, String device) {
+    private static Stream<IpObject> bridge(
+            List<IpObject> links, String device) {
         return links.stream()
                 .filter(link ->
-                        text(link, "ifname").equals(device)
-                                && text(link, "ifalias").equals(IpDriver.PODS_ALIAS));
+                        link.is("ifname", device)
+                                && link.is("ifalias", IpDriver.PODS_ALIAS));
     }
 
     private boolean isRouted(Cidr pods, String device) {
         return routes.stream()
                 .filter(route ->
-                        text(route, "dev").equals(device) && text(route, "table").equals("main"))
+                        route.is("dev", device) && route.is("table", "main"))
                 .anyMatch(route ->
-                        IpJsonParser.cidr(text(route, "dst"), null, route.containsKey("pref"))
+                        route.cidr("dst", route.has("pref"))
                                 .equals(pods));
     }
 

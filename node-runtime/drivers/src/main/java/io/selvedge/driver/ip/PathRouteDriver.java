@@ -82,15 +82,14 @@ public final class PathRouteDriver implements Driver<IpResource> {
      */
     private void addOverlayRoutes(List<String> lines) throws IOException {
         var command = List.of("ip", "-force", "-batch", "-");
-        var output = commands.attempt(Map.of(), String.join("\n", lines) + "\n", command);
+        var output = commands.attempt(String.join("\n", lines) + "\n", command);
         if (output.exit() != 0 && isOverlayUp()) {
             throw commands.failed(command, output);
         }
     }
 
     private boolean isOverlayUp() throws IOException {
-        var command = List.of("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
-        var output = commands.attempt(Map.of(), "", command);
+        var output = commands.attempt("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
         return output.exit() == 0
                 && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
     }

@@ -120,8 +120,8 @@ public record ProbePodNamespace(CommandRunner commands, String name) {
 
     /** Deletes the probe pod's veth and network namespace, if they exist. */
     public void remove() throws IOException {
-        commands.attempt(Map.of(), "", List.of("ip", "link", "del", "dev", VETH_NAME));
-        commands.attempt(Map.of(), "", List.of("ip", "netns", "del", name));
+        commands.attempt("ip", "link", "del", "dev", VETH_NAME);
+        commands.attempt("ip", "netns", "del", name);
     }
 
     private void batch(List<String> command, String... lines) throws IOException {

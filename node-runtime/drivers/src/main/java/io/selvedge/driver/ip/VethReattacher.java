@@ -3,6 +3,7 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.io.IOException;
@@ -26,7 +27,7 @@ record VethReattacher(CommandRunner commands) {
      *
      * @param links the output of {@code ip -j -d address show}
      */
-    Map<String, String> find(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+    Map<String, String> find(PodBridge bridge, List<IpObject> links) throws IOException {
         return managedVeths(bridge, IpJsonParser.detachedVeths(links));
     }
 
@@ -34,7 +35,7 @@ record VethReattacher(CommandRunner commands) {
      * Describes pods whose veth is attached to a different bridge, or returns null if there are
      * none. Selvedge reports such a change but does not undo it.
      */
-    @Nullable Problem describeMisattached(PodBridge bridge, List<Map<String, Object>> links)
+    @Nullable Problem describeMisattached(PodBridge bridge, List<IpObject> links)
             throws IOException {
         var veths =
                 managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links))
@@ -72,24 +73,20 @@ record VethReattacher(CommandRunner commands) {
      * gateway's entry from each pod's neighbor cache, because a recreated bridge may have a
      * different MAC address. Pods that have exited are skipped.
      */
-    void reattach(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+    void reattach(PodBridge bridge, List<IpObject> links) throws IOException {
         for (var detached : find(bridge, links).entrySet()) {
             var lines =
                     "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
                             .formatted(detached.getKey(), bridge.name());
-            commands.attempt(Map.of(), lines, List.of("ip", "-batch", "-"));
+            commands.attempt(lines, List.of("ip", "-batch", "-"));
             for (var cidr : bridge.podCidrs()) {
-                commands.attempt(
-                        Map.of(),
-                        "",
-                        List.of(
-                                "ip",
+                commands.attempt("ip",
                                 "-n",
                                 detached.getValue(),
                                 "neighbour",
                                 "flush",
                                 "to",
-                                cidr.gateway().toString()));
+                                cidr.gateway().toString());
             }
         }
     }
@@ -98,10 +95,8 @@ record VethReattacher(CommandRunner commands) {
      * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for
      * example because the pod has exited.
      */
-    private List<Map<String, Object>> list(String... arguments) throws IOException {
-        var command = new ArrayList<>(List.of("ip", "-j"));
-        command.addAll(List.of(arguments));
-        var listed = commands.attempt(Map.of(), "", command);
+    private List<IpObject> list(String... arguments) throws IOException {
+        var listed = commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
         return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
     }
 }

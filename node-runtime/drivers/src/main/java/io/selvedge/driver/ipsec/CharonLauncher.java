@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.file.SecretFile;
 import io.selvedge.jvici.ViciClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,9 +42,7 @@ record CharonLauncher(CharonSettings settings) {
      * Writes the daemon's configuration, starts the daemon, and returns once it responds over VICI.
      */
     ProcessHandle launch(EspSelection esp) throws IOException {
-        Files.createDirectories(
-                settings.directory(),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        SecretFile.createDirectories(settings.directory());
         Files.writeString(settings.configuration(), settings.renderConfig(esp));
         Files.deleteIfExists(settings.socket());
         var command = new ArrayList<>(List.of("setsid"));

@@ -4,6 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import java.io.IOException;
@@ -221,8 +222,6 @@ public final class CharonRouteRestorer {
     }
 
     private CommandRunner.Output ip(String... arguments) throws IOException {
-        var command = new ArrayList<>(List.of("ip"));
-        command.addAll(List.of(arguments));
-        return host.attempt(Map.of(), "", command);
+        return host.attempt("", Immutable.concat(List.of("ip"), List.of(arguments)));
     }
 }

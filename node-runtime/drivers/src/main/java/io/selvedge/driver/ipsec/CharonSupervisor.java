@@ -274,7 +274,7 @@ public final class CharonSupervisor {
 
     private void tryIpLink(String arguments) throws IOException {
         var command = List.of(("ip link " + arguments).split(" "));
-        var _ = new CommandRunner(settings.launcher()).attempt(Map.of(), "", command);
+        var _ = new CommandRunner(settings.launcher()).attempt("", command);
     }
 
     /** Accepts a new daemon if it has its UDP ports and its tunnel device, or else kills it. */
@@ -284,7 +284,7 @@ public final class CharonSupervisor {
             requireDevice();
         } catch (IOException incomplete) {
             started.destroyForcibly();
-            started.onExit().completeOnTimeout(started, 5, TimeUnit.SECONDS).join();
+            awaitExit(started);
             throw incomplete;
         }
         routing.onDaemonStarted();
@@ -446,7 +446,7 @@ public final class CharonSupervisor {
         reportRestart("the IKE daemon (pid %d) %s".formatted(running.pid(), reason));
         unresponsiveSince = 0;
         running.destroyForcibly();
-        running.onExit().completeOnTimeout(running, 5, TimeUnit.SECONDS).join();
+        awaitExit(running);
     }
 
     /**
@@ -549,9 +549,10 @@ public final class CharonSupervisor {
         var process = process();
         if (process != null) {
             process.destroy();
-            if (process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join().isAlive()) {
+            awaitExit(process);
+if (process.isAlive()) {
                 process.destroyForcibly();
-                process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+                awaitExit(process);
             }
         }
         if (esp() == EspBackend.KERNEL) {
@@ -560,4 +561,9 @@ public final class CharonSupervisor {
 
         Files.deleteIfExists(settings.pid());
     }
+
+
+private static void awaitExit(ProcessHandle process) {
+    process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+}
 }

@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Immutable;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
                         "xfrm",
                         "if_id",
                         "" + id);
-        var added = host.attempt(Map.of(), "", add);
+        var added = host.attempt("", add);
         if (added.exit() != 0 && !added.stderr().contains("exists")) {
             throw host.failed(add, added);
         }
@@ -117,7 +118,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
         var script =
                 "xfrm state get %s proto esp spi %d%nxfrm policy get %s if_id %2$d%n"
                         .formatted(CANARY_ENDPOINTS, id, CANARY_POLICY);
-        return host.attempt(Map.of(), script, List.of("ip", "-batch", "-")).exit() == 0;
+        return host.attempt(script, List.of("ip", "-batch", "-")).exit() == 0;
     }
 
     /**
@@ -168,10 +169,9 @@ record XfrmDevice(CommandRunner host, String name, int id) {
     }
 
     private List<String> listManaged(String... listing) throws IOException {
-        var command = new ArrayList<>(List.of("ip", "-o"));
-        command.addAll(List.of(listing));
+        var command = Immutable.concat(List.of("ip", "-o"), List.of(listing));
         var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();
-        return host.attempt(Map.of(), "", command).stdout().lines().filter(marked).toList();
+        return host.attempt("", command).stdout().lines().filter(marked).toList();
     }
 
     private void batch(List<String> lines) throws IOException {

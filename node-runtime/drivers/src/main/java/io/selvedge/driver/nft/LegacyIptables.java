@@ -39,8 +39,7 @@ public final class LegacyIptables {
      */
     public static String rules(CommandRunner commands, boolean v6) {
         try {
-            var command = List.of(PROGRAM, v6 ? "ip6tables-save" : "iptables-save");
-            return commands.attempt(Map.of(), "", command)
+            return commands.attempt(PROGRAM, v6 ? "ip6tables-save" : "iptables-save")
                     .stdout()
                     .replaceAll("(?m)^#.*\n| \\[\\d+:\\d+]$", "");
         } catch (IOException notInstalled) {

@@ -28,7 +28,7 @@ public record NftCommand(CommandRunner commands) {
     /** Runs a script as one transaction. */
     void load(String script) throws IOException {
         var command = List.of(PROGRAM, "-f", "-");
-        var output = commands.attempt(Map.of(), script, command);
+        var output = commands.attempt(script, command);
         if (output.exit() != 0) {
             var failure = commands.failed(command, output);
             // After a signal or a lack of memory, the same script may succeed.
@@ -47,7 +47,7 @@ public record NftCommand(CommandRunner commands) {
 
     /** Lists an object such as {@code table ip nat}, or returns an empty string if that fails. */
     public String listIfPresent(String object) throws IOException {
-        return commands.attempt(Map.of(), "", List.of(PROGRAM, "list " + object)).stdout();
+        return commands.attempt(PROGRAM, "list " + object).stdout();
     }
 
     /** Returns the lines that {@code nft monitor trace} prints during the given time. */
@@ -60,7 +60,7 @@ public record NftCommand(CommandRunner commands) {
                         "monitor",
                         "trace");
         return new CommandRunner(commands.prefix(), commands.timeout().plus(time))
-                .attempt(Map.of(), "", command)
+                .attempt("", command)
                 .stdout()
                 .lines()
                 .toList();

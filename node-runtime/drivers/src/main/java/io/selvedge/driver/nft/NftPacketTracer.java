@@ -296,7 +296,7 @@ public final class NftPacketTracer {
 
     /** Returns the quoted names of the devices that have a default route. */
     private Set<String> uplinks() throws IOException {
-        var routes = commands.attempt(Map.of(), "", List.of("ip", "route", "show", "default"));
+        var routes = commands.attempt("ip", "route", "show", "default");
         return Pattern.compile(" dev (\\S+)")
                 .matcher(routes.stdout())
                 .results()

@@ -193,10 +193,7 @@ final class NftRules {
                 .formatted(
                         HostNetworkSettings.FORWARDING_PORT,
                         v6 ? "ip6" : "ip",
-                        fixed.rateLimitExempt().stream()
-                                .filter(address -> address.isV6() == v6)
-                                .map(IpAddress::toString)
-                                .collect(Collectors.joining(", ", "{ ", " }")));
+                        NftTable.anonymousSet(fixed.rateLimitExempt().stream().filter(address -> address.isV6() == v6).toList()));
     }
 
     /**
@@ -503,9 +500,7 @@ final class NftRules {
     }
 
     private static String names(SortedSet<String> devices) {
-        return devices.stream()
-                .map(name -> '"' + device(name) + '"')
-                .collect(Collectors.joining(", ", "{ ", " }"));
+        return NftTable.anonymousSet(devices.stream().map(name -> '"' + device(name) + '"').toList());
     }
 
     private static String device(String name) {

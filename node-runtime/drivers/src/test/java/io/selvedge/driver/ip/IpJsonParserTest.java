@@ -19,10 +19,10 @@ class IpJsonParserTest {
                         """);
 
         assertThat(routes).hasSize(2);
-        assertThat(routes.getFirst())
+        assertThat(routes.getFirst().fields())
                 .containsEntry("dst", "198.51.100.0/24")
                 .containsEntry("encap-dst", "192.0.2.7")
                 .containsEntry("dev", "overlay");
-        assertThat(routes.getLast()).containsEntry("dst", "default").containsKey("nexthops");
+        assertThat(routes.getLast().fields()).containsEntry("dst", "default").containsKey("nexthops");
     }
 }

@@ -12,6 +12,7 @@ import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.status.DnsServerState;
@@ -104,10 +105,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
             return Stream.concat(
                             searched.map(path ->
                                             domain.prepend(
-                                                    Stream.concat(
-                                                                    name.labels().stream(),
-                                                                    path.stream())
-                                                            .toList()))
+                                                    Immutable.concat(name.labels(), path)))
                                     .filter(Objects::nonNull),
                             Stream.of(name))
                     .map(each -> new DnsQuestion(each, number))

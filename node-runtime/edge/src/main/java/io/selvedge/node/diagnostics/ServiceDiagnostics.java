@@ -5,6 +5,7 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.kebab;
 
 import io.selvedge.model.DidYouMean;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
@@ -65,9 +66,7 @@ final class ServiceDiagnostics {
      */
     static String findService(StatusRegistry.ServiceRuleInputs state, String text) {
         var inputs = state.inputs();
-        var ids = new TreeSet<>(state.services().names().toList());
-        ids.addAll(
-                inputs == null
+        var ids = Immutable.union(state.services().names().toList(), inputs == null
                         ? Set.of()
                         : new ImportedServices(inputs.view(), inputs.exports()).names());
         var named =

@@ -14,6 +14,7 @@ import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.service.PodDnsAddresses;
@@ -91,7 +92,7 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
 
     private static List<Target> targets(PodDnsAddresses path) {
         var targets = new ArrayList<Target>();
-        for (var to : Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
+        for (var to : Immutable.concat(path.servers(), path.clusterIps())) {
             boolean shared = !path.servers().contains(to);
             for (var pods : path.podsFor(to)) {
                 var from = pods.probeAddress();

@@ -225,7 +225,7 @@ final class EgressCheck implements HostCheck {
     }
 
     private boolean isZero(String sysctl) throws IOException {
-        var output = host.attempt(Map.of(), "", List.of("sysctl", "-n", sysctl));
+        var output = host.attempt("sysctl", "-n", sysctl);
         return output.stdout().strip().equals("0");
     }
 

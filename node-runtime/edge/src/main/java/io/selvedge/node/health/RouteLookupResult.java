@@ -33,9 +33,7 @@ record RouteLookupResult(String command, @Nullable String device, String table) 
         }
         var batch = commands.stream().map(each -> each.substring("ip ".length()) + "\n");
         var output =
-                host.attempt(
-                        Map.of(),
-                        batch.collect(Collectors.joining()),
+                host.attempt(batch.collect(Collectors.joining()),
                         List.of("ip", "-oneline", "-force", "-batch", "-"));
         var failed =
                 FAILED_COMMAND

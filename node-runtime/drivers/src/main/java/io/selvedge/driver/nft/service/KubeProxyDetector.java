@@ -51,17 +51,13 @@ final class KubeProxyDetector {
         boolean legacy =
                 Files.isReadable(LEGACY_TABLE_NAMES)
                         && Files.readAllLines(LEGACY_TABLE_NAMES).contains("nat")
-                        && commands.attempt(
-                                                Map.of(),
-                                                "",
-                                                List.of(
-                                                        "env",
+                        && commands.attempt("env",
                                                         "iptables-legacy",
                                                         "-t",
                                                         "nat",
                                                         "-S",
                                                         CHAIN,
-                                                        "1"))
+                                                        "1")
                                         .exit()
                                 == 0;
         return legacy ? "iptables-legacy, chain " + CHAIN : null;

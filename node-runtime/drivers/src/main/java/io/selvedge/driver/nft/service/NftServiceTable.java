@@ -8,6 +8,7 @@ import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.driver.nft.Nftables;
+import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
@@ -274,10 +275,8 @@ public final class NftServiceTable implements ServiceTable {
      * frontends work until their elements are replaced.
      */
     private static ServiceRules union(ServiceRules installed, ServiceRules needed) {
-        var counts = new TreeSet<>(installed.counts());
-        counts.addAll(needed.counts());
-        var affinities = new TreeSet<>(installed.affinities());
-        affinities.addAll(needed.affinities());
+        var counts = Immutable.union(installed.counts(), needed.counts());
+        var affinities = Immutable.union(installed.affinities(), needed.affinities());
         return new ServiceRules(needed.baseConfig(), counts, affinities);
     }
 
