@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Diagnoses connectivity from a node of this cluster to pods in another cluster. */

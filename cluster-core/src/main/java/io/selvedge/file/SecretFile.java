@@ -45,10 +45,12 @@ public final class SecretFile {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-/** Creates a directory and its missing parents with mode 0700. */
-public static void createDirectories(Path directory) throws IOException {
-    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-}
+    /** Creates a directory and its missing parents with mode 0700. */
+    public static void createDirectories(Path directory) throws IOException {
+        Files.createDirectories(
+                directory,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
 
     /** Reads a key or password from a private file and strips the surrounding whitespace. */
     public static String text(Path file) throws IOException {

@@ -8,7 +8,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Immutable;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * A component that runs in a node's clustered actor system, such as the authority's entities on

@@ -34,16 +34,17 @@ public final class Immutable {
         return Collections.unmodifiableSortedMap(copy);
     }
 
+    /** Returns the elements of the first collection, followed by those of the second. */
+    public static <T> List<T> concat(
+            Collection<? extends T> first, Collection<? extends T> second) {
+        return Stream.<T>concat(first.stream(), second.stream()).toList();
+    }
 
-/** Returns the elements of the first collection, followed by those of the second. */
-public static <T> List<T> concat(Collection<? extends T> first, Collection<? extends T> second) {
-    return Stream.<T>concat(first.stream(), second.stream()).toList();
-}
-
-/** Returns the elements of both collections in their natural order. */
-public static <T extends Comparable<? super T>> SortedSet<T> union(Collection<T> first, Collection<T> second) {
-    var all = new TreeSet<T>(first);
-    all.addAll(second);
-    return Collections.unmodifiableSortedSet(all);
-}
+    /** Returns the elements of both collections in their natural order. */
+    public static <T extends Comparable<? super T>> SortedSet<T> union(
+            Collection<T> first, Collection<T> second) {
+        var all = new TreeSet<T>(first);
+        all.addAll(second);
+        return Collections.unmodifiableSortedSet(all);
+    }
 }

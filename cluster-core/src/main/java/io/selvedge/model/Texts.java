@@ -45,10 +45,10 @@ public final class Texts {
                 : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 
-/** Returns at most the first {@code maxLength} characters of a text. */
-public static String truncate(String text, int maxLength) {
-    return text.substring(0, Math.min(text.length(), maxLength));
-}
+    /** Returns at most the first {@code maxLength} characters of a text. */
+    public static String truncate(String text, int maxLength) {
+        return text.substring(0, Math.min(text.length(), maxLength));
+    }
 
     /** Returns the message of an exception, or its type if it has no message. */
     public static String message(Throwable thrown) {

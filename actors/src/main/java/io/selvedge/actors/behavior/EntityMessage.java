@@ -13,7 +13,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.report.ReportAck;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The message protocol of an entity's actor. */

@@ -83,8 +83,7 @@ public record DnsFallbackPlan(
         }
         var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
         var redirects = new ArrayList<Redirect>();
-        for (var address :
-                Immutable.concat(path.servers(), path.clusterIps())) {
+        for (var address : Immutable.concat(path.servers(), path.clusterIps())) {
             var server = servers.stream().filter(address::hasFamilyOf).findFirst();
             var gateway = Cidr.gatewayFor(address, own.podCidrs());
             if (server.isPresent() && gateway.isPresent()) {

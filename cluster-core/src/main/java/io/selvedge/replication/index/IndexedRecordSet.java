@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * next higher version replaces both.
  *
  * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify
- * signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
+ * signatures before merging. Not thread-safe.
  */
 public final class IndexedRecordSet {
     /** The digest of a scope that has no records. */

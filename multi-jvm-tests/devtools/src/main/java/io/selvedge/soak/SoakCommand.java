@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
@@ -23,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -34,8 +34,12 @@ final class SoakLab {
     /** Replaces the profile {@code none}, which would stop the shapers and drop their packets. */
     private static final LinkProfile FAST = LinkProfile.parse("delay=1ms");
 
-    /** A policy that no other policy relaxes, so that some denials can be checked during every fault. */
-    private static final SoakModel.Policy PERMANENT_POLICY = new SoakModel.Policy("db", false, List.of("web", "db"));
+    /**
+     * A policy that no other policy relaxes, so that some denials can be checked during every
+     * fault.
+     */
+    private static final SoakModel.Policy PERMANENT_POLICY =
+            new SoakModel.Policy("db", false, List.of("web", "db"));
 
     private final SoakModel model;
     private final SoakModel.State state;
@@ -77,7 +81,7 @@ final class SoakLab {
 
     /** Creates the initial pods, Services and policy, and a Community of all edges. */
     void populate() {
-applyPolicy(POLICIES, PERMANENT_POLICY);
+        applyPolicy(POLICIES, PERMANENT_POLICY);
         edges.forEach(edge -> setMember(0, edge, true));
         for (int node = 0; node < model.nodes().size(); node++) {
             for (int pod = 0; pod < PODS_PER_NODE; pod++) {
@@ -274,12 +278,20 @@ applyPolicy(POLICIES, PERMANENT_POLICY);
                                 .formatted(community, members));
     }
 
-    /** Applies a random policy. It allows the traffic within an app, which can therefore always be checked. */
-private void applyPolicy(int number, int variant) {
+    /**
+     * Applies a random policy. It allows the traffic within an app, which can therefore always be
+     * checked.
+     */
+    private void applyPolicy(int number, int variant) {
         var random = new SplittableRandom(variant);
         var app = pick(SoakModel.APPS, random.nextInt());
- var policy = new SoakModel.Policy(app, app.equals(PERMANENT_POLICY.app()) || random.nextBoolean(),
-                        SoakModel.APPS.stream().filter(peer -> peer.equals(app) || random.nextBoolean()).toList());
+        var policy =
+                new SoakModel.Policy(
+                        app,
+                        app.equals(PERMANENT_POLICY.app()) || random.nextBoolean(),
+                        SoakModel.APPS.stream()
+                                .filter(peer -> peer.equals(app) || random.nextBoolean())
+                                .toList());
         applyPolicy(number, policy);
     }
 

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
-import java.nio.file.StandardOpenOption;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,8 +97,7 @@ final class SoakLog {
 
     private void append(String file, String line) {
         try {
-            Files.writeString(
-                    directory.resolve(file), line, StandardOpenOption.APPEND);
+            Files.writeString(directory.resolve(file), line, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

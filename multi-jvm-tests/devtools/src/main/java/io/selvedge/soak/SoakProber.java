@@ -255,7 +255,7 @@ final class SoakProber implements AutoCloseable {
                 var client = probe.target().client();
                 if (channel.equals(sockets.channels.getFirst())) {
                     if (model.mustDrop(client, sockets.pod)) {
-counts.merge(Kind.DENIED, new Count(1, 1), Count::plus);
+                        counts.merge(Kind.DENIED, new Count(1, 1), Count::plus);
                         log.violation(
                                 "%s reached %s against a policy or a Community"
                                         .formatted(client.name(), sockets.pod.name()));
@@ -292,9 +292,10 @@ counts.merge(Kind.DENIED, new Count(1, 1), Count::plus);
 
     private void count(Probe probe, int answered) {
         for (var kind : probe.kinds()) {
-  // A denial can end while a probe is under way, so receive() counts the forbidden arrivals.
-  counts.merge(kind, new Count(1, kind == Kind.DENIED ? 0 : answered), Count::plus);
-}
+            // A denial can end while a probe is under way, so receive() counts the forbidden
+            // arrivals.
+            counts.merge(kind, new Count(1, kind == Kind.DENIED ? 0 : answered), Count::plus);
+        }
     }
 
     private static void close(DatagramChannel channel) {

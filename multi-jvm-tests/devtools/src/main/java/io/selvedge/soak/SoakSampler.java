@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.soak;
 
-import java.lang.management.ManagementFactory;
 import io.selvedge.bench.ProcessStats;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Lab;
@@ -10,6 +9,7 @@ import io.selvedge.lab.LabException;
 import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Locale;
@@ -20,12 +20,12 @@ import java.util.TreeMap;
 final class SoakSampler {
     private static final int MIN_PROBES_PER_SAMPLE = 100;
 
-private final Lab lab;
+    private final Lab lab;
     private final SoakLog log;
     private final SoakProber prober;
     private final Map<SoakProber.Kind, SoakProber.Count> totals = new TreeMap<>();
     private final Map<SoakProber.Kind, SoakProber.Count> unplotted = new TreeMap<>();
-private long clearTextPackets;
+    private long clearTextPackets;
     private long at;
 
     SoakSampler(Lab lab, SoakLog log, SoakProber prober) {
@@ -51,17 +51,20 @@ private long clearTextPackets;
                     .forEach((kind, count) -> {
                         totals.merge(kind, count, SoakProber.Count::plus);
                         var sum = unplotted.merge(kind, count, SoakProber.Count::plus);
-if (sum.sent() >= MIN_PROBES_PER_SAMPLE) {
-unplotted.remove(kind);
-add(SoakMetric.AVAILABILITY, kind.name().toLowerCase(Locale.ROOT), 0, 100.0 * sum.answered() / sum.sent());
-}
-});
-add(
+                        if (sum.sent() >= MIN_PROBES_PER_SAMPLE) {
+                            unplotted.remove(kind);
+                            add(
+                                    SoakMetric.AVAILABILITY,
+                                    kind.name().toLowerCase(Locale.ROOT),
+                                    0,
+                                    100.0 * sum.answered() / sum.sent());
+                        }
+                    });
+            add(
                     SoakMetric.LOAD,
                     "host",
                     0,
-                    ManagementFactory.getOperatingSystemMXBean()
-                            .getSystemLoadAverage());
+                    ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
             var counters = lab.counters().read();
             if (ClearTextCounters.total(counters) > clearTextPackets) {
                 clearTextPackets = ClearTextCounters.total(counters);

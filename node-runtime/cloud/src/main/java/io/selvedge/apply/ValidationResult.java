@@ -13,7 +13,6 @@ import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
@@ -93,7 +92,9 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     /** Returns a result that lists the warnings among the given errors as notes. */
     private static ValidationResult of(
             List<ManifestError> errors, String successMessage, List<String> notes) {
-        var allNotes = Immutable.concat(notes, format(errors.stream().filter(ManifestError::isWarning).toList()));
+        var allNotes =
+                Immutable.concat(
+                        notes, format(errors.stream().filter(ManifestError::isWarning).toList()));
         return new ValidationResult(
                 format(errors.stream().filter(error -> !error.isWarning()).toList()),
                 successMessage,

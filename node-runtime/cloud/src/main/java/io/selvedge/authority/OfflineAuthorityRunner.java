@@ -134,7 +134,8 @@ public final class OfflineAuthorityRunner {
             var all = new ArrayList<>(problems);
             all.addAll(reconciler.reconcile(desired));
             all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
-            var published = Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
+            var published =
+                    Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
             return new Result.Enrolled(published, Texts.of(all));
         } catch (JournalException | IntentReconciler.NoReplyException failure) {
             throw new IOException(failure.getMessage(), failure);

@@ -304,8 +304,7 @@ final class PolicyPeerGrouper {
 
     /** Returns an address of a CIDR outside its listed subnets and the cluster, or null. */
     private @Nullable IpAddress representative(Cidr cidr) {
-        return firstOutside(
-                cidr, Immutable.concat(subnets(cidr), clusterCidrs));
+        return firstOutside(cidr, Immutable.concat(subnets(cidr), clusterCidrs));
     }
 
     private static @Nullable IpAddress firstOutside(Cidr cidr, List<Cidr> excluded) {

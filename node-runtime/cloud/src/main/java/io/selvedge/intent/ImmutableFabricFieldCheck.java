@@ -5,7 +5,6 @@ package io.selvedge.intent;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Immutable;
-import java.util.ArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +35,10 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
         if (fabricCidr != null
                 && result instanceof IntentResult.Loaded(var intent, var errors, var good)
                 && intent.fabric().fabricCidr() == null) {
-            return new IntentResult.Loaded(intent, Immutable.concat(errors, new ReservedCidrs(good).overlapping(fabricCidr)), good);
+            return new IntentResult.Loaded(
+                    intent,
+                    Immutable.concat(errors, new ReservedCidrs(good).overlapping(fabricCidr)),
+                    good);
         }
         return result;
     }

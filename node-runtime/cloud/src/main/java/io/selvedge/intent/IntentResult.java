@@ -5,7 +5,6 @@ package io.selvedge.intent;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.Intent;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The result of reading and assembling the intent. Only a {@link Loaded} result may change the

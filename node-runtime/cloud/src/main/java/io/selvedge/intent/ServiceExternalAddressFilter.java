@@ -242,8 +242,7 @@ final class ServiceExternalAddressFilter {
                             findings.stream()
                                     .limit(MAX_NOTES)
                                     .map(each -> each.problem() + ": " + each.fix())
-                                    .map(note ->
-                                            Texts.truncate(note, MAX_NOTE_LENGTH))
+                                    .map(note -> Texts.truncate(note, MAX_NOTE_LENGTH))
                                     .toList());
             return new ServiceIntent(spec.withExposure(checked), intent.podsByNode());
         }

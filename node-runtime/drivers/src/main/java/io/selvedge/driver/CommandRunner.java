@@ -10,7 +10,6 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -44,7 +43,9 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
 
     /** Returns a runner for the network namespace that is mounted at a path. */
     public CommandRunner inNamespace(Path namespace) {
-        return new CommandRunner(Immutable.concat(prefix, List.of("nsenter", NAMESPACE_OPTION + namespace)), timeout);
+        return new CommandRunner(
+                Immutable.concat(prefix, List.of("nsenter", NAMESPACE_OPTION + namespace)),
+                timeout);
     }
 
     /**

@@ -91,8 +91,7 @@ public final class Json {
     private static @Nullable Object sanitize(@Nullable Object tree) {
         return switch (tree) {
             case String text ->
-                    Texts.truncate(text, MAX_UNTRUSTED_LENGTH)
-                            .replaceAll("[\\p{Cc}\\p{Cf}]", " ");
+                    Texts.truncate(text, MAX_UNTRUSTED_LENGTH).replaceAll("[\\p{Cc}\\p{Cf}]", " ");
             case Number number when number instanceof Integer || number instanceof Long ->
                     Math.max(0, number.longValue());
             case null, default -> mapChildren(tree, Json::sanitize);

@@ -50,8 +50,6 @@ import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.socket.LineServer;
 import io.selvedge.socket.TcpRelay;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;

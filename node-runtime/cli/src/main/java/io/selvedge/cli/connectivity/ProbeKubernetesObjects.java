@@ -85,9 +85,7 @@ final class ProbeKubernetesObjects {
             if (cause.has("reason")) {
                 var message = cause.path("message").asText();
                 return "%s %s"
-                        .formatted(
-                                cause.path("reason").asText(),
-                                Texts.truncate(message, 200))
+                        .formatted(cause.path("reason").asText(), Texts.truncate(message, 200))
                         .strip();
             }
         }

@@ -45,10 +45,7 @@ record FabricKeyDirectory(Path directory) {
         var home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
         var uid = facts.named("Namespace", "kube-system").at("/metadata/uid").asText();
         return new FabricKeyDirectory(
-                Path.of(
-                        home,
-                        ".selvedge",
-                        fabric + "-" + Texts.truncate(uid, 8)));
+                Path.of(home, ".selvedge", fabric + "-" + Texts.truncate(uid, 8)));
     }
 
     /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */

@@ -207,7 +207,8 @@ final class PreflightChecks {
             }
         });
         if (!values.text("cluster.cniType").equals("calico")) {
-            var pods = Immutable.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
+            var pods =
+                    Immutable.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
             var outside =
                     nodeNames(node ->
                             KubernetesClusterFacts.cidrs(

@@ -35,7 +35,7 @@ public record ClusterSetProblem(String key, String member, String problem, Strin
     public ManifestError at(LastGoodObjects accepted) {
         var object = accepted.objects().get(key);
         var location = object == null ? new SourceLocation(key, 0, 0, "") : object.location();
-        if (object != null && object instanceof DeclaredObject.OfCommunity community) {
+        if (object instanceof DeclaredObject.OfCommunity community) {
             location =
                     community.members().stream()
                             .filter(each -> each.value().equals(member))

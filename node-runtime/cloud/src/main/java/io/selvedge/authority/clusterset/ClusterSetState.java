@@ -81,7 +81,12 @@ public record ClusterSetState(
     ClusterSetState retaining(SortedSet<Cidr> cidrs) {
         return released
                 ? this
-                : new ClusterSetState(members, host, Cidr.merged(Immutable.union(retainedCidrs, cidrs)), false, hostedCidrs);
+                : new ClusterSetState(
+                        members,
+                        host,
+                        Cidr.merged(Immutable.union(retainedCidrs, cidrs)),
+                        false,
+                        hostedCidrs);
     }
 
     /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */

@@ -141,8 +141,8 @@ public final class LocalClusterProfileBuilder {
         var scope = new Scope.OfMemberCluster(cluster);
         var previous =
                 view.stored(scope).stream()
-                        .filter(
-                                DecodedRecord::writer.equals(authority.key())
+                        .filter(record ->
+                                record.writer().equals(authority.key())
                                         && record.payload() instanceof MemberClusterProfile)
                         .max(Comparator.comparing(record -> record.header().version()))
                         .orElse(null);

@@ -46,7 +46,9 @@ public final class IncrementalManifestReader {
         }
         parsed = next;
         files = now;
-        var parts = Immutable.concat(List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
+        var parts =
+                Immutable.concat(
+                        List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
         var result =
                 new IntentSourceReadResult.Snapshot(
                         index(),

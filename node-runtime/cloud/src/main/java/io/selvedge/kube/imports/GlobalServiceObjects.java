@@ -264,9 +264,7 @@ final class GlobalServiceObjects {
                 .put("type", type)
                 .put("status", value ? "True" : "False")
                 .put("reason", details.reason())
-                .put(
-                        "message",
-                        Texts.truncate(message, MAX_MESSAGE_LENGTH));
+                .put("message", Texts.truncate(message, MAX_MESSAGE_LENGTH));
     }
 
     /** Adds the generation to conditions, and the time since which each has had its status. */

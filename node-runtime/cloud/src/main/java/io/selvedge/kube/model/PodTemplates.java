@@ -164,9 +164,7 @@ final class PodTemplates {
     }
 
     private static String name(String prefix, NodeFacts node, String content) {
-        var nodePart =
-                Texts.truncate(node.name(), NODE_NAME_MAX)
-                        .replace('.', '-');
+        var nodePart = Texts.truncate(node.name(), NODE_NAME_MAX).replace('.', '-');
         return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
     }
 

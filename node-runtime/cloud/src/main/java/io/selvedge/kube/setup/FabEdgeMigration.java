@@ -29,7 +29,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,9 +79,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         var intent = intent(operator, topology, notes);
         var clusters =
                 new FabEdgeClusterSetMigration(
-                        operator.isMember(),
-                        intent,
-                        Immutable.concat(topology, others));
+                        operator.isMember(), intent, Immutable.concat(topology, others));
         var edges =
                 intent.nodes().values().stream()
                         .filter(node -> MigrationReport.isEdge(intent, node.name()))

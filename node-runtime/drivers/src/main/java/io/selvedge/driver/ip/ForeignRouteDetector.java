@@ -2,12 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,14 +23,10 @@ final class ForeignRouteDetector {
      * @param routes the routes of the main table
      */
     static @Nullable Problem firstConflict(
-            PodBridge pods,
-            List<IpObject> rules,
-            List<IpObject> routes,
-            boolean v6) {
+            PodBridge pods, List<IpObject> rules, List<IpObject> routes, boolean v6) {
         var clusters =
                 routes.stream()
-                        .filter(route ->
-                                isManaged(route) && route.is("type", "unreachable"))
+                        .filter(route -> isManaged(route) && route.is("type", "unreachable"))
                         .map(route -> route.cidr("dst", v6))
                         .toList();
         var podCidrs = List.copyOf(pods.podCidrs());

@@ -2,12 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;

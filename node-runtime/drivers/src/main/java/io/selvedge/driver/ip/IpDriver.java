@@ -74,9 +74,7 @@ public final class IpDriver implements Driver<IpResource> {
      * @param kernelRoutes the routes that the kernel has created for addresses
      */
     private record KernelStateListing(
-            List<IpObject> links,
-            List<IpResource> resources,
-            List<IpObject> kernelRoutes) {}
+            List<IpObject> links, List<IpResource> resources, List<IpObject> kernelRoutes) {}
 
     /**
      * The reason why the overlay could not be set up since the last call to {@link #observe}. It is
@@ -120,7 +118,9 @@ public final class IpDriver implements Driver<IpResource> {
 
     /** Returns the names of all sysctls that this driver may change for a forwarding device. */
     public static List<String> settingsOf(String device) {
-        return Immutable.concat(ForwardingSysctls.settings(device).keySet(), LinkMisconfigDetector.settings(device));
+        return Immutable.concat(
+                ForwardingSysctls.settings(device).keySet(),
+                LinkMisconfigDetector.settings(device));
     }
 
     @Override
@@ -213,8 +213,8 @@ public final class IpDriver implements Driver<IpResource> {
         if (!earlyFixes.isEmpty()) {
             // An error must not prevent adding the routes that block unencrypted traffic.
             // repairDevices() retries these fixes and reports errors.
-            commands.attempt(String.join("\n", earlyFixes) + "\n",
-                    List.of("ip", "-force", "-batch", "-"));
+            commands.attempt(
+                    String.join("\n", earlyFixes) + "\n", List.of("ip", "-force", "-batch", "-"));
         }
         writeSysctls(LinkMisconfigDetector.ipv6Sysctls(diff));
         batch(batch.first());
@@ -260,8 +260,8 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /** Creates the overlay device, or restores the state and MTU of the existing device. */
-    private void createOverlayDevice(
-            IpResource.OverlayDevice device, List<IpObject> links) throws IOException {
+    private void createOverlayDevice(IpResource.OverlayDevice device, List<IpObject> links)
+            throws IOException {
         var name = device.name();
         if (links.stream().noneMatch(link -> link.is("ifname", name))) {
             // ESP protects the outer packets, so they need no UDP checksum.
@@ -321,7 +321,10 @@ public final class IpDriver implements Driver<IpResource> {
 
     private void writeSysctls(List<String> assignments) throws IOException {
         if (!assignments.isEmpty()) {
-            commands.run("", Immutable.concat(List.of("sysctl", "-q", "-w"), assignments).toArray(String[]::new));
+            commands.run(
+                    "",
+                    Immutable.concat(List.of("sysctl", "-q", "-w"), assignments)
+                            .toArray(String[]::new));
         }
     }
 
@@ -407,14 +410,12 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    private void probe(HostResourceDiff<IpResource> diff, List<IpObject> links)
-            throws IOException {
+    private void probe(HostResourceDiff<IpResource> diff, List<IpObject> links) throws IOException {
         var added = diff.added(IpResource.ProbeNetns.class);
         if (!added.isEmpty()) {
             var veth = ProbePodNamespace.VETH_NAME;
             probe.create(
-                    added.getFirst(),
-                    links.stream().anyMatch(link -> link.is("ifname", veth)));
+                    added.getFirst(), links.stream().anyMatch(link -> link.is("ifname", veth)));
         } else if (!diff.removed(IpResource.ProbeNetns.class).isEmpty()) {
             probe.remove();
         }
@@ -451,7 +452,8 @@ public final class IpDriver implements Driver<IpResource> {
      * ignores router advertisements.
      */
     private void keepRouterAdvertisements() throws IOException {
-        var assignments = commands.attempt("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$")
+        var assignments =
+                commands.attempt("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$")
                         .stdout()
                         .lines()
                         .filter(line -> line.endsWith(" = 1"))

@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -161,10 +160,7 @@ final class IpJsonParser {
     /** Returns the veths that are attached to a bridge other than the given bridge. */
     static List<Veth> vethsOnOtherBridges(String bridge, List<IpObject> links) {
         return veths(
-                links.stream()
-                        .filter(link ->
-                                link.has("master")
-                                        && !link.is("master", bridge)));
+                links.stream().filter(link -> link.has("master") && !link.is("master", bridge)));
     }
 
     private static List<Veth> veths(Stream<IpObject> links) {
@@ -223,8 +219,7 @@ final class IpJsonParser {
         return addresses(link, Set.of("global"));
     }
 
-    private static Stream<IpObject> addresses(
-            IpObject link, Set<String> scopes) {
+    private static Stream<IpObject> addresses(IpObject link, Set<String> scopes) {
         return link.list("addr_info").stream()
                 .map(IpObject::of)
                 .filter(entry -> scopes.contains(entry.text("scope")));
@@ -300,8 +295,7 @@ final class IpJsonParser {
         return Stream.concat(
                 rules.stream()
                         .filter(IpJsonParser::isManagedRule)
-                        .filter(rule ->
-                                table(rule) > 0 || rule.is("action", "unreachable"))
+                        .filter(rule -> table(rule) > 0 || rule.is("action", "unreachable"))
                         .map(rule -> rule(rule, v6)),
                 new ForeignRuleBypassPlanner(rules, v6).precedences());
     }
@@ -313,9 +307,7 @@ final class IpJsonParser {
     private static Rule rule(IpObject rule, boolean v6) {
         return new Rule(
                 v6,
-                rule.is("src", "all")
-                        ? null
-                        : rule.cidr("src", v6),
+                rule.is("src", "all") ? null : rule.cidr("src", v6),
                 rule.has("dst") ? rule.cidr("dst", v6) : null,
                 optional(rule, "iif", name -> name),
                 optional(rule, "oif", name -> name),
@@ -340,8 +332,7 @@ final class IpJsonParser {
         var foreign = new TreeMap<Cidr, String>();
         for (var route : routes) {
             var other = RoutePrecedence.of(route, v6);
-            if (!route.is("protocol", PROTOCOL)
-                    && managed.stream().anyMatch(other::precedes)) {
+            if (!route.is("protocol", PROTOCOL) && managed.stream().anyMatch(other::precedes)) {
                 var device = route.text("dev"); // empty for blackhole and multipath routes
                 foreign.put(
                         other.to, device.isEmpty() ? "" + other.to : other.to + " dev " + device);
@@ -395,8 +386,7 @@ final class IpJsonParser {
     }
 
     static boolean hasLinkLocal(IpObject link) {
-        return addresses(link, Set.of("link"))
-                .anyMatch(entry -> entry.is("family", "inet6"));
+        return addresses(link, Set.of("link")).anyMatch(entry -> entry.is("family", "inet6"));
     }
 
     static String kind(IpObject link) {
@@ -413,9 +403,4 @@ final class IpJsonParser {
                 ? Stream.of(new IpResource.Address(address, device))
                 : Stream.of();
     }
-
-
-
-
-
 }

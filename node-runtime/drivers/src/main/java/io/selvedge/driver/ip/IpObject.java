@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
+
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.List;
@@ -46,7 +47,10 @@ record IpObject(Map<String, Object> fields) {
         return of(fields.get(name));
     }
 
-    /** Returns the prefix in a field. ip(8) omits the length of a single address, prints "default" for the default route, and prints the length in a rule as a separate field. */
+    /**
+     * Returns the prefix in a field. ip(8) omits the length of a single address, prints "default"
+     * for the default route, and prints the length in a rule as a separate field.
+     */
     Cidr cidr(String name, boolean v6) {
         var text = text(name);
         if (text.equals("default")) {

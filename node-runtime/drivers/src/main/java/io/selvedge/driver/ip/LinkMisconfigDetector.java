@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
@@ -25,10 +24,7 @@ import java.util.stream.Stream;
  * @param v6 whether the fabric uses IPv6
  */
 record LinkMisconfigDetector(
-        List<IpObject> links,
-        List<IpObject> routes,
-        Map<String, String> values,
-        boolean v6) {
+        List<IpObject> links, List<IpObject> routes, Map<String, String> values, boolean v6) {
     private static final Set<String> TUNNEL_KINDS = Set.of("tun", "xfrm");
 
     /** Returns the names of the sysctls that are checked for a device. */
@@ -157,29 +153,23 @@ record LinkMisconfigDetector(
                 : Stream.of(name + "=" + value);
     }
 
-    private static Stream<IpObject> tunnel(
-            List<IpObject> links, String device) {
+    private static Stream<IpObject> tunnel(List<IpObject> links, String device) {
         return links.stream()
                 .filter(link ->
                         link.is("ifname", device)
                                 && TUNNEL_KINDS.contains(IpJsonParser.kind(link)));
     }
 
-    private static Stream<IpObject> bridge(
-            List<IpObject> links, String device) {
+    private static Stream<IpObject> bridge(List<IpObject> links, String device) {
         return links.stream()
                 .filter(link ->
-                        link.is("ifname", device)
-                                && link.is("ifalias", IpDriver.PODS_ALIAS));
+                        link.is("ifname", device) && link.is("ifalias", IpDriver.PODS_ALIAS));
     }
 
     private boolean isRouted(Cidr pods, String device) {
         return routes.stream()
-                .filter(route ->
-                        route.is("dev", device) && route.is("table", "main"))
-                .anyMatch(route ->
-                        route.cidr("dst", route.has("pref"))
-                                .equals(pods));
+                .filter(route -> route.is("dev", device) && route.is("table", "main"))
+                .anyMatch(route -> route.cidr("dst", route.has("pref")).equals(pods));
     }
 
     /**

@@ -89,7 +89,8 @@ public final class PathRouteDriver implements Driver<IpResource> {
     }
 
     private boolean isOverlayUp() throws IOException {
-        var output = commands.attempt("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
+        var output =
+                commands.attempt("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
         return output.exit() == 0
                 && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
     }

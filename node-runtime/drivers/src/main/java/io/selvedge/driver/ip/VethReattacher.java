@@ -7,7 +7,6 @@ import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -80,13 +79,14 @@ record VethReattacher(CommandRunner commands) {
                             .formatted(detached.getKey(), bridge.name());
             commands.attempt(lines, List.of("ip", "-batch", "-"));
             for (var cidr : bridge.podCidrs()) {
-                commands.attempt("ip",
-                                "-n",
-                                detached.getValue(),
-                                "neighbour",
-                                "flush",
-                                "to",
-                                cidr.gateway().toString());
+                commands.attempt(
+                        "ip",
+                        "-n",
+                        detached.getValue(),
+                        "neighbour",
+                        "flush",
+                        "to",
+                        cidr.gateway().toString());
             }
         }
     }
@@ -96,7 +96,8 @@ record VethReattacher(CommandRunner commands) {
      * example because the pod has exited.
      */
     private List<IpObject> list(String... arguments) throws IOException {
-        var listed = commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
+        var listed =
+                commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
         return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
     }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -550,7 +549,7 @@ public final class CharonSupervisor {
         if (process != null) {
             process.destroy();
             awaitExit(process);
-if (process.isAlive()) {
+            if (process.isAlive()) {
                 process.destroyForcibly();
                 awaitExit(process);
             }
@@ -562,8 +561,7 @@ if (process.isAlive()) {
         Files.deleteIfExists(settings.pid());
     }
 
-
-private static void awaitExit(ProcessHandle process) {
-    process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
-}
+    private static void awaitExit(ProcessHandle process) {
+        process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+    }
 }

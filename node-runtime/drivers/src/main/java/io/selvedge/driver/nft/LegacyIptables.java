@@ -6,8 +6,6 @@ import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 
 /**
  * Reads the rules of iptables-legacy. The kernel sends no notification when these rules change, and

@@ -6,7 +6,6 @@ import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Runs nft(8). No other class starts that program. Thread-safe.

@@ -3,7 +3,6 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.IpAddress;
 import io.selvedge.model.Texts;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
@@ -193,7 +192,10 @@ final class NftRules {
                 .formatted(
                         HostNetworkSettings.FORWARDING_PORT,
                         v6 ? "ip6" : "ip",
-                        NftTable.anonymousSet(fixed.rateLimitExempt().stream().filter(address -> address.isV6() == v6).toList()));
+                        NftTable.anonymousSet(
+                                fixed.rateLimitExempt().stream()
+                                        .filter(address -> address.isV6() == v6)
+                                        .toList()));
     }
 
     /**
@@ -500,7 +502,8 @@ final class NftRules {
     }
 
     private static String names(SortedSet<String> devices) {
-        return NftTable.anonymousSet(devices.stream().map(name -> '"' + device(name) + '"').toList());
+        return NftTable.anonymousSet(
+                devices.stream().map(name -> '"' + device(name) + '"').toList());
     }
 
     private static String device(String name) {

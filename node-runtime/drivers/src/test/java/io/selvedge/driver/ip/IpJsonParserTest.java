@@ -23,6 +23,8 @@ class IpJsonParserTest {
                 .containsEntry("dst", "198.51.100.0/24")
                 .containsEntry("encap-dst", "192.0.2.7")
                 .containsEntry("dev", "overlay");
-        assertThat(routes.getLast().fields()).containsEntry("dst", "default").containsKey("nexthops");
+        assertThat(routes.getLast().fields())
+                .containsEntry("dst", "default")
+                .containsKey("nexthops");
     }
 }

@@ -3,7 +3,6 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.model.Immutable;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -104,8 +104,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
             int number = DnsType.parse(type);
             return Stream.concat(
                             searched.map(path ->
-                                            domain.prepend(
-                                                    Immutable.concat(name.labels(), path)))
+                                            domain.prepend(Immutable.concat(name.labels(), path)))
                                     .filter(Objects::nonNull),
                             Stream.of(name))
                     .map(each -> new DnsQuestion(each, number))

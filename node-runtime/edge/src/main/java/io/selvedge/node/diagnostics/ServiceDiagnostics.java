@@ -31,7 +31,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,9 +65,12 @@ final class ServiceDiagnostics {
      */
     static String findService(StatusRegistry.ServiceRuleInputs state, String text) {
         var inputs = state.inputs();
-        var ids = Immutable.union(state.services().names().toList(), inputs == null
-                        ? Set.of()
-                        : new ImportedServices(inputs.view(), inputs.exports()).names());
+        var ids =
+                Immutable.union(
+                        state.services().names().toList(),
+                        inputs == null
+                                ? Set.of()
+                                : new ImportedServices(inputs.view(), inputs.exports()).names());
         var named =
                 ids.stream()
                         .filter(id -> id.equals(text) || id.endsWith("/" + text))

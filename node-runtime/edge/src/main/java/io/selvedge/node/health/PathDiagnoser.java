@@ -525,7 +525,8 @@ final class PathDiagnoser {
         var ordered = List.copyOf(addresses);
         var lines = ordered.stream().map(each -> "route get " + each + "\n");
         var answer =
-                host.attempt(lines.collect(Collectors.joining()),
+                host.attempt(
+                        lines.collect(Collectors.joining()),
                         List.of("ip", "-force", "-batch", "-"));
         return FAILED_COMMAND
                 .matcher(answer.stderr())

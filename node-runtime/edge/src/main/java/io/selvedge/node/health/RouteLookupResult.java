@@ -6,7 +6,6 @@ import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,8 @@ record RouteLookupResult(String command, @Nullable String device, String table) 
         }
         var batch = commands.stream().map(each -> each.substring("ip ".length()) + "\n");
         var output =
-                host.attempt(batch.collect(Collectors.joining()),
+                host.attempt(
+                        batch.collect(Collectors.joining()),
                         List.of("ip", "-oneline", "-force", "-batch", "-"));
         var failed =
                 FAILED_COMMAND

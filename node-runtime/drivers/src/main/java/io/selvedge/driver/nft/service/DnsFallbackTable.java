@@ -237,7 +237,10 @@ public final class DnsFallbackTable {
         table.baseChain("postrouting", "nat hook postrouting priority 80", snat);
         for (var target : List.of("zone", "server")) {
             var verdict = "goto to_" + target;
-            var pods = Immutable.concat(List.of(HUNG + "socket transparent 0 " + verdict), unlessListening(verdict));
+            var pods =
+                    Immutable.concat(
+                            List.of(HUNG + "socket transparent 0 " + verdict),
+                            unlessListening(verdict));
             table.chain("by_socket_" + target, pods);
             table.chain(
                     "by_flags_" + target, List.of(FLAG + " @closed " + verdict, HUNG + verdict));

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,13 +50,7 @@ final class KubeProxyDetector {
         boolean legacy =
                 Files.isReadable(LEGACY_TABLE_NAMES)
                         && Files.readAllLines(LEGACY_TABLE_NAMES).contains("nat")
-                        && commands.attempt("env",
-                                                        "iptables-legacy",
-                                                        "-t",
-                                                        "nat",
-                                                        "-S",
-                                                        CHAIN,
-                                                        "1")
+                        && commands.attempt("env", "iptables-legacy", "-t", "nat", "-S", CHAIN, "1")
                                         .exit()
                                 == 0;
         return legacy ? "iptables-legacy, chain " + CHAIN : null;
