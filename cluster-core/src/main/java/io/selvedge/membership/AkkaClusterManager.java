@@ -212,7 +212,7 @@ public final class AkkaClusterManager implements AutoCloseable {
                                     + " actor system is starting"));
         }
         var servicePath = address(node) + "/user/" + RemoteQueryService.ACTOR_NAME;
-        var endpoint = node.toSocketAddress(settings.port());
+        var endpoint = new InetSocketAddress(node.toInetAddress(), settings.port());
         // Use the classic ask, because the typed ask sets no sender in the Artery envelope. The
         // receiver can authenticate only the envelope's sender.
         var allowed =

@@ -81,9 +81,6 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamil
         }
     }
 
-    public InetSocketAddress toSocketAddress(int port) {
-        return new InetSocketAddress(toInetAddress(), port);
-    }
 
     @Override
     public int compareTo(IpAddress other) {

@@ -81,7 +81,7 @@ public final class DnsResponder {
                                 servers.stream()
                                         .map(FabricDns::parseServer)
                                         .map(server ->
-                                                server.address().toSocketAddress(server.port()))
+                                                new InetSocketAddress(server.address().toInetAddress(), server.port()))
                                         .distinct()
                                         .toList()));
         forwards.putAll(settings.forwards());

@@ -23,7 +23,7 @@ public final class ResolvConfReader {
     public static final int PORT = FabricDns.PORT;
 
     /** The address of the stub resolver of systemd-resolved. */
-    static final InetSocketAddress STUB = PodDnsAddresses.STUB_RESOLVER.toSocketAddress(PORT);
+    static final InetSocketAddress STUB = new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
 
     /** The file in which systemd-resolved lists its own upstream servers. */
     static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");
@@ -104,7 +104,7 @@ public final class ResolvConfReader {
      */
     public static InetSocketAddress parse(String text) {
         var server = FabricDns.parseServer(text);
-        return server.address().toSocketAddress(server.port());
+        return new InetSocketAddress(server.address().toInetAddress(), server.port());
     }
 
     /** Formats an address in the syntax that {@link #parse} accepts. */

@@ -30,7 +30,7 @@ final class SocketResolverIo implements ResolverIo {
     private static final int DATAGRAM_MAX = 4_096;
 
     private static final InetSocketAddress STUB_CLIENT =
-            PodDnsAddresses.STUB_CLIENT.toSocketAddress(0);
+            new InetSocketAddress(PodDnsAddresses.STUB_CLIENT.toInetAddress(), 0);
 
     private final DnsSockets sockets;
     private final SecureRandom random = new SecureRandom();

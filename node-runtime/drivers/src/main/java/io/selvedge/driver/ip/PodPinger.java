@@ -57,7 +57,7 @@ public record PodPinger(CommandRunner host, ProbePodNamespace probe) implements 
             @Nullable IpAddress source, IpAddress to, boolean tcp, int port, int timeoutMillis)
             throws IOException {
         var local = new InetSocketAddress(source == null ? null : source.toInetAddress(), 0);
-        var remote = to.toSocketAddress(port);
+        var remote = new InetSocketAddress(to.toInetAddress(), port);
         return (source == null ? probe.inside() : host)
                 .call(() -> {
                     try (var stream = new Socket();

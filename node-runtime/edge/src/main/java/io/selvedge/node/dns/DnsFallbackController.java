@@ -14,6 +14,7 @@ import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.socket.ExceptionLoggingScheduler;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
@@ -221,7 +222,7 @@ public final class DnsFallbackController implements AutoCloseable {
             server.serve(
                     now,
                     plan.listeners().stream()
-                            .map(each -> each.toSocketAddress(DnsFallbackPlan.PORT))
+                            .map(each -> new InetSocketAddress(each.toInetAddress(), DnsFallbackPlan.PORT))
                             .map(each -> new ListenEndpoint(each, false))
                             .collect(Collectors.toSet()));
         }

@@ -108,8 +108,8 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     private static Optional<Failure> query(List<Target> targets, Duration timeout)
             throws IOException {
         for (var target : targets) {
-            var from = target.from().toSocketAddress(0);
-            var to = target.to().toSocketAddress(ResolvConfReader.PORT);
+            var from = new InetSocketAddress(target.from().toInetAddress(), 0);
+            var to = new InetSocketAddress(target.to().toInetAddress(), ResolvConfReader.PORT);
             int millis = (int) timeout.toMillis();
             var response =
                     target.transport() == Transport.TCP

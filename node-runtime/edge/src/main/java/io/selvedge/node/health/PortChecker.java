@@ -7,6 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
@@ -81,7 +82,7 @@ final class PortChecker {
     }
 
     private void connect(Port port) throws IOException {
-        var to = port.address().toSocketAddress(port.number());
+        var to = new InetSocketAddress(port.address().toInetAddress(), port.number());
         var family =
                 port.address().isV6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET;
         if (port.tcp()) {

@@ -52,7 +52,7 @@ final class StunServer implements AutoCloseable {
 
     private void listen(IpAddress local) {
         try {
-            var channel = UdpChannels.bound(local.toSocketAddress(port));
+            var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
             channels.put(local, channel);
             failedAddresses.remove(local);
             DatagramListener.start(

@@ -29,7 +29,7 @@ final class UdpChannels {
     }
 
     static InetSocketAddress of(IkeEndpoint endpoint) {
-        return endpoint.address().toSocketAddress(endpoint.port());
+        return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
     }
 
     static void close(@Nullable Closeable socket) {

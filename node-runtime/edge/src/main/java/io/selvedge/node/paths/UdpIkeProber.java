@@ -86,7 +86,7 @@ public final class UdpIkeProber implements IkeProber {
         pending.put(spi, endpoint);
         try {
             var message = message(spi, endpoint.port());
-            var to = endpoint.address().toSocketAddress(endpoint.port());
+            var to = new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
             channel().send(message, to);
         } catch (IOException failed) {
             LOG.debug("failed to send an IKE probe to {}", endpoint, failed);

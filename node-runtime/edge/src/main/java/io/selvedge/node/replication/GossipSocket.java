@@ -65,7 +65,7 @@ public final class GossipSocket implements DatagramTransport {
             String name,
             BiConsumer<IpAddress, Bytes> received,
             ActiveProblems problems) {
-        var address = localAddress.toSocketAddress(port);
+        var address = new InetSocketAddress(localAddress.toInetAddress(), port);
         var socket = new GossipSocket(address, name, received, problems);
         if (!socket.bind()) {
             socket.bindInBackground();
@@ -139,7 +139,7 @@ public final class GossipSocket implements DatagramTransport {
         try {
             open.send(
                     ByteBuffer.wrap(datagram.toArray()),
-                    to.toSocketAddress(localAddress.getPort()));
+                    new InetSocketAddress(to.toInetAddress(), localAddress.getPort()));
         } catch (ClosedChannelException interrupted) {
             replace(open);
         } catch (IOException lost) {
