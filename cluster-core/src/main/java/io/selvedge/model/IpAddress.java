@@ -4,7 +4,6 @@ package io.selvedge.model;
 
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.Comparator;
@@ -80,7 +79,6 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamil
             throw new AssertionError(impossible);
         }
     }
-
 
     @Override
     public int compareTo(IpAddress other) {

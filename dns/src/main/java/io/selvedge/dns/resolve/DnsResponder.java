@@ -81,7 +81,9 @@ public final class DnsResponder {
                                 servers.stream()
                                         .map(FabricDns::parseServer)
                                         .map(server ->
-                                                new InetSocketAddress(server.address().toInetAddress(), server.port()))
+                                                new InetSocketAddress(
+                                                        server.address().toInetAddress(),
+                                                        server.port()))
                                         .distinct()
                                         .toList()));
         forwards.putAll(settings.forwards());

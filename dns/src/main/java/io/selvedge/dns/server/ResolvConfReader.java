@@ -23,7 +23,8 @@ public final class ResolvConfReader {
     public static final int PORT = FabricDns.PORT;
 
     /** The address of the stub resolver of systemd-resolved. */
-    static final InetSocketAddress STUB = new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
+    static final InetSocketAddress STUB =
+            new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
 
     /** The file in which systemd-resolved lists its own upstream servers. */
     static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");

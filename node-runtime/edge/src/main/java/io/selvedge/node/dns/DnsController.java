@@ -155,7 +155,10 @@ public final class DnsController implements AutoCloseable {
         for (var address : settings.addresses()) {
             if (plan.hasAddress(address)) {
                 listeners.add(
-                        new ListenEndpoint(new InetSocketAddress(address.toInetAddress(), ResolvConfReader.PORT), false));
+                        new ListenEndpoint(
+                                new InetSocketAddress(
+                                        address.toInetAddress(), ResolvConfReader.PORT),
+                                false));
             }
         }
         var grant = view.nodeGrant(plan.self());
@@ -167,7 +170,9 @@ public final class DnsController implements AutoCloseable {
             open.forEach(address ->
                     listeners.add(
                             new ListenEndpoint(
-                                    new InetSocketAddress(address.toInetAddress(), settings.externalPort()), true)));
+                                    new InetSocketAddress(
+                                            address.toInetAddress(), settings.externalPort()),
+                                    true)));
         }
         return listeners;
     }

@@ -222,7 +222,9 @@ public final class DnsFallbackController implements AutoCloseable {
             server.serve(
                     now,
                     plan.listeners().stream()
-                            .map(each -> new InetSocketAddress(each.toInetAddress(), DnsFallbackPlan.PORT))
+                            .map(each ->
+                                    new InetSocketAddress(
+                                            each.toInetAddress(), DnsFallbackPlan.PORT))
                             .map(each -> new ListenEndpoint(each, false))
                             .collect(Collectors.toSet()));
         }
