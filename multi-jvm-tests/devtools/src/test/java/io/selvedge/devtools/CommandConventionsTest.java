@@ -45,7 +45,8 @@ class CommandConventionsTest {
 
     private static List<CommandSpec> commands() {
         var developerCommands =
-                "lab demo build check test simulate bench fuzz mutations images package release";
+                "lab demo build check test simulate bench fuzz mutations images package release"
+                        + " soak";
         return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(LazySubcommands.NONE))
                 .flatMap(root -> root.getSubcommands().values().stream())
                 .filter(line ->
