@@ -119,7 +119,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         output.print(
                 out(),
                 () ->
-                        "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
+                        "the token for cluster %s is valid until %s; run this with its kubeconfig context, or on its cloud node:%n%n  selvedge cluster join %s%n"
                                 .formatted(name, Terminal.time(until), token.text()),
                 () -> new Output(name, token.host(), token.text(), until));
     }
