@@ -438,7 +438,10 @@ final class HelmValueDetector {
                 candidates,
                 node -> isKnownCloudNode(node) && !publicAddresses(node).isEmpty(),
                 "the only known cloud node with a public address");
-        var option = "--connector NODE" + oneOf(candidates) + (edges.isEmpty() ? ", and name the edges with --edges" : "");
+        var option =
+                "--connector NODE"
+                        + oneOf(candidates)
+                        + (edges.isEmpty() ? ", and name the edges with --edges" : "");
         if (!require(path, "the connector, the cloud node at which the tunnels end", option)
                 || !exists(values.text(path), path)) {
             return;

@@ -134,9 +134,13 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
             case CertificateException _
                     when Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
                             .noneMatch(CertificateException.class::isInstance) ->
-                    "%s (%s): %s".formatted(UNTRUSTED_CERTIFICATE, message, message.startsWith("No subject alternative")
- ? "use a server address that the certificate contains, because tls-server-name is not supported"
- : "check the CA in the kubeconfig and the clocks of both hosts");
+                    "%s (%s): %s"
+                            .formatted(
+                                    UNTRUSTED_CERTIFICATE,
+                                    message,
+                                    message.startsWith("No subject alternative")
+                                            ? "use a server address that the certificate contains, because tls-server-name is not supported"
+                                            : "check the CA in the kubeconfig and the clocks of both hosts");
             default -> message;
         };
     }

@@ -252,7 +252,8 @@ record NodePairDiagnostics(
                         "%s in cluster %s does not answer pings"
                                 .formatted(address, target.cluster()),
                         List.of(),
-                        "%s; run 'selvedge doctor' in cluster %s, and use --port if its network policies drop pings" .formatted(hostCheckFix(state, node, address), target.cluster()));
+                        "%s; run 'selvedge doctor' in cluster %s, and use --port if its network policies drop pings"
+                                .formatted(hostCheckFix(state, node, address), target.cluster()));
     }
 
     /**
@@ -308,11 +309,18 @@ record NodePairDiagnostics(
                     new CheckResult(
                             Requirement.PROBES,
                             tcp ? CheckOutcome.FAILED : CheckOutcome.UNKNOWN,
-                            "%s does not answer a test from the pod network of %s".formatted(tested, name(state, node)),
+                            "%s does not answer a test from the pod network of %s"
+                                    .formatted(tested, name(state, node)),
                             List.of(),
-                            "check that the pod is running, and that the network policies of cluster %s allow all of %s, in the form in which that cluster sees it; %s" .formatted(cluster, sources, hostCheckFix(state, node, address))); }; }
+                            "check that the pod is running, and that the network policies of cluster %s allow all of %s, in the form in which that cluster sees it; %s"
+                                    .formatted(
+                                            cluster, sources, hostCheckFix(state, node, address)));
+        };
+    }
 
-    /** Returns the advice for what health probes check within a cluster, but not between clusters. */
+    /**
+     * Returns the advice for what health probes check within a cluster, but not between clusters.
+     */
     private static String hostCheckFix(ViewAndPlan state, Subject node, IpAddress address) {
         return "on %s and on the remote node, look for a firewall or a routing rule that blocks the other cluster, starting with 'ip rule' and 'ip route get %s' on %1$s"
                 .formatted(name(state, node), address);
