@@ -16,7 +16,7 @@ cluster:
   zone: ""
   region: ""
   # Required. The Node that terminates the edges' tunnels and runs the authority. It needs the label
-  # `node-role.kubernetes.io/connector`. To move to another Node, restore a backup there.
+  # `node-role.kubernetes.io/connector`. A replacement host must have the same Node name.
   connectorNode: ""
   # A cloud Node that runs the authority and the operator instead of the connector. It needs the label
   # `node-role.kubernetes.io/selvedge-authority`, and the connectors' label needs the value `agent`.

@@ -26,7 +26,7 @@ public final class Immutable {
         return Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
-    /** Returns a copy that also has a copy of each value. */
+    /** Returns a copy in natural key order that also has a copy of each value. */
     public static <K, V> SortedMap<K, V> sortedMap(
             SortedMap<K, V> entries, UnaryOperator<V> copyValue) {
         var copy = new TreeMap<K, V>();

@@ -22,7 +22,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -68,10 +67,15 @@ public final class SoakCommand implements Callable<Integer> {
     String name = "soak";
 
     private final ProgressPrinter progress = new ProgressPrinter(System.out);
+    private int diagnosedViolations;
+    private int savedDiagnostics;
 
     @Override
     public Integer call() throws IOException {
         Files.createDirectories(output);
+        for (var stale : List.of("report.html", "plots.svg")) {
+            Files.deleteIfExists(output.resolve(stale));
+        }
         ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
         var session = LabSession.of(name, progress);
         try (var _ = new InterruptGuard()) {
@@ -83,6 +87,7 @@ public final class SoakCommand implements Callable<Integer> {
             var diagnostics = new FailureDiagnostics(progress);
             try {
                 if (!lab.awaitHealthy(START_TIMEOUT)) {
+                    diagnostics.recordFailure(lab, 0);
                     throw new LabException(
                             "the lab did not become healthy: " + lab.unhealthyNodes());
                 }
@@ -90,8 +95,11 @@ public final class SoakCommand implements Callable<Integer> {
                 InterruptGuard.runCleanup(() -> write(report));
                 return (report.violations().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
             } finally {
-                InterruptGuard.runCleanup(() -> diagnostics.close(lab));
-                session.down();
+                try {
+                    InterruptGuard.runCleanup(() -> diagnostics.close(lab));
+                } finally {
+                    session.down();
+                }
             }
         }
     }
@@ -119,33 +127,28 @@ public final class SoakCommand implements Callable<Integer> {
         try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
             var sampler = new SoakSampler(lab, log, prober);
             var timer = Executors.newSingleThreadScheduledExecutor();
-            var diagnosed = new AtomicInteger();
-            var saved = new AtomicInteger();
+            Runnable diagnose = () -> diagnose(lab, log, diagnostics);
             var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
-            var _ =
-                    timer.scheduleWithFixedDelay(
-                            () -> {
-                                int count = log.violations().size();
-                                if (diagnosed.getAndSet(count) < count
-                                        && saved.incrementAndGet() <= MAX_DIAGNOSTICS) {
-                                    diagnostics.recordFailure(lab.reload(), count);
-                                }
-                            },
-                            1,
-                            1,
-                            TimeUnit.SECONDS);
+            var _ = timer.scheduleWithFixedDelay(diagnose, 1, 1, TimeUnit.SECONDS);
             try {
                 play(lab, new SoakLab(lab, model, prober, log), log);
-            } catch (LabException e) {
+            } catch (RuntimeException e) {
                 log.violation("the soak ended early: " + e.getMessage());
             } finally {
                 InterruptGuard.runCleanup(timer::close);
             }
             InterruptGuard.runCleanup(sampler::sample);
             var probes = sampler.totals();
-            if (!probes.containsKey(SoakProber.Kind.REACHABLE)) {
-                log.violation("no connection was checked");
+            for (var kind :
+                    List.of(
+                            SoakProber.Kind.REACHABLE,
+                            SoakProber.Kind.DENIED,
+                            SoakProber.Kind.DNS)) {
+                if (!probes.containsKey(kind)) {
+                    log.violation("no probe of the kind %s was sent".formatted(kind));
+                }
             }
+            InterruptGuard.runCleanup(diagnose);
             return new SoakReport(
                     seed,
                     log.now(),
@@ -154,6 +157,19 @@ public final class SoakCommand implements Callable<Integer> {
                     log.violations(),
                     log.events(),
                     log.samples());
+        }
+    }
+
+    /** Saves the state of the nodes if there are new violations. */
+    private synchronized void diagnose(Lab lab, SoakLog log, FailureDiagnostics diagnostics) {
+        int violations = log.violations().size();
+        if (violations > diagnosedViolations && savedDiagnostics++ < MAX_DIAGNOSTICS) {
+            diagnosedViolations = violations;
+            try {
+                diagnostics.recordFailure(lab.reload(), violations);
+            } catch (RuntimeException e) {
+                progress.print("failed to save the diagnostics: " + e);
+            }
         }
     }
 

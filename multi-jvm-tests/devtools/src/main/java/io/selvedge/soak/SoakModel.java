@@ -61,7 +61,8 @@ final class SoakModel {
         EGRESS_DENIED,
         RUNNING,
         SERVICE,
-        BACKENDS
+        BACKENDS,
+        NOT_A_BACKEND
     }
 
     private record Fact(Kind kind, Object from, Object to) {
@@ -129,7 +130,12 @@ final class SoakModel {
                 }
             }
         }
-        state.pods.forEach(pod -> facts.add(new Fact(Kind.RUNNING, pod)));
+        for (var pod : state.pods) {
+            facts.add(new Fact(Kind.RUNNING, pod));
+            APPS.stream()
+                    .filter(app -> !backends(app).contains(pod))
+                    .forEach(app -> facts.add(new Fact(Kind.NOT_A_BACKEND, pod, app)));
+        }
         for (var pod : state.backends) {
             facts.add(new Fact(Kind.SERVICE, pod.app()));
             facts.add(new Fact(Kind.BACKENDS, backends(pod.app())));
@@ -227,6 +233,13 @@ final class SoakModel {
                                                                 client.node(),
                                                                 server.node()))
                                                 <= syncedUntil(client.node()));
+    }
+
+    /**
+     * Returns whether the client's node must know that a pod is not a backend of an app's Service.
+     */
+    synchronized boolean mustNotSelect(Pod client, String app, Pod server) {
+        return since(new Fact(Kind.NOT_A_BACKEND, server, app)) <= syncedUntil(client.node());
     }
 
     /** Returns whether the node of a pod must resolve the name of an app's Service. */

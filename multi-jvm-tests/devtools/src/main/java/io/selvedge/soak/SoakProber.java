@@ -5,6 +5,7 @@ package io.selvedge.soak;
 import io.selvedge.lab.Netns;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
@@ -13,10 +14,12 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends UDP probes from every pod to every other pod, every Service and the DNS server, and checks
@@ -63,7 +66,10 @@ final class SoakProber implements AutoCloseable {
         }
     }
 
-    private record Target(SoakModel.Pod client, String name) {}
+    /**
+     * The destination of a probe. The app is that of a Service or a DNS name, and null for a pod.
+     */
+    private record Target(SoakModel.Pod client, String name, @Nullable String app) {}
 
     private record Probe(Target target, long sentAt, List<Kind> kinds) {}
 
@@ -182,19 +188,24 @@ final class SoakProber implements AutoCloseable {
                         new ArrayList<Kind>(kindIf(model.allows(client, server.pod), Kind.ALLOWED));
                 kinds.addAll(kindIf(model.mustConnect(client, server.pod), Kind.REACHABLE));
                 kinds.addAll(kindIf(model.mustDrop(client, server.pod), Kind.DENIED));
-                send(sockets, server.pod.name(), server.address, name, kinds);
+                send(
+                        sockets,
+                        new Target(client, server.pod.name(), null),
+                        server.address,
+                        name,
+                        kinds);
             }
         }
         serviceAddresses.forEach((app, address) -> {
             send(
                     sockets,
-                    "the Service " + app,
+                    new Target(client, "the Service " + app, app),
                     new InetSocketAddress(address, PORT),
                     name,
                     kindIf(model.mustReachService(client, app), Kind.SERVICE));
             send(
                     sockets,
-                    "the DNS name " + app,
+                    new Target(client, "the DNS name " + app, app),
                     DNS,
                     dnsQuery(app),
                     kindIf(model.mustResolve(client, app), Kind.DNS));
@@ -216,8 +227,8 @@ final class SoakProber implements AutoCloseable {
 
     /** Sends a probe. Like a DNS message, it starts with a 16-bit ID that the reply repeats. */
     private void send(
-            Sockets from, String name, InetSocketAddress to, byte[] body, List<Kind> kinds) {
-        var target = new Target(from.pod, name);
+            Sockets from, Target target, InetSocketAddress to, byte[] body, List<Kind> kinds) {
+
         if (kinds.stream().allMatch(kind -> kind == Kind.ALLOWED || kind == Kind.DENIED)) {
             failingSince.remove(target);
         } else if (log.now() - failingSince.computeIfAbsent(target, _ -> log.now())
@@ -225,7 +236,7 @@ final class SoakProber implements AutoCloseable {
             failingSince.remove(target);
             log.violation(
                     "%s did not reach %s for %d s"
-                            .formatted(from.pod.name(), name, MAX_OUTAGE_MILLIS / 1_000));
+                            .formatted(from.pod.name(), target.name(), MAX_OUTAGE_MILLIS / 1_000));
         }
         pending.put(++nextId, new Probe(target, log.now(), kinds));
         try {
@@ -252,16 +263,10 @@ final class SoakProber implements AutoCloseable {
                 if (probe == null) {
                     continue;
                 }
-                var client = probe.target().client();
                 if (channel.equals(sockets.channels.getFirst())) {
-                    if (model.mustDrop(client, sockets.pod)) {
-                        counts.merge(Kind.DENIED, new Count(1, 1), Count::plus);
-                        log.violation(
-                                "%s reached %s against a policy or a Community"
-                                        .formatted(client.name(), sockets.pod.name()));
-                    }
+                    checkArrival(probe, sockets.pod);
                     channel.send(packet, from);
-                } else if (!from.equals(DNS) || packet.getShort(6) > 0) { // ANCOUNT
+                } else if (!from.equals(DNS) || endsWithServiceAddress(packet, probe.target())) {
                     pending.remove(id);
                     failingSince.remove(probe.target());
                     count(probe, 1);
@@ -270,6 +275,33 @@ final class SoakProber implements AutoCloseable {
         } catch (IOException rejected) {
             // The probe expires like a lost packet.
         }
+    }
+
+    private void checkArrival(Probe probe, SoakModel.Pod server) {
+        var client = probe.target().client();
+        var app = probe.target().app();
+        if (model.mustDrop(client, server)) {
+            counts.merge(
+                    Kind.DENIED,
+                    new Count(probe.kinds().contains(Kind.DENIED) ? 0 : 1, 1),
+                    Count::plus);
+            log.violation(
+                    "%s reached %s against a policy or a Community"
+                            .formatted(client.name(), server.name()));
+        }
+        if (app != null && model.mustNotSelect(client, app, server)) {
+            log.violation(
+                    "%s reached %s, which is not a backend of the Service %s"
+                            .formatted(client.name(), server.name(), app));
+        }
+    }
+
+    /** Returns whether the last record of a DNS response contains the cluster IP of the target. */
+    private boolean endsWithServiceAddress(ByteBuffer response, Target target) throws IOException {
+        var data = Arrays.copyOfRange(response.array(), response.limit() - 4, response.limit());
+        return InetAddress.getByAddress(data)
+                .getHostAddress()
+                .equals(serviceAddresses.get(target.app()));
     }
 
     private void expire() {

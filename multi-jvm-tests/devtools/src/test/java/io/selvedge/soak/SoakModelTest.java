@@ -76,6 +76,16 @@ class SoakModelTest {
     }
 
     @Test
+    void forbidsARemovedBackendOnceTheClientsNodeMustKnowIt() {
+        assertThat(model.mustNotSelect(WEB, "db", CACHE)).isTrue();
+        model.update(state -> state.backends.clear());
+        assertThat(model.mustNotSelect(WEB, "db", DB)).isFalse();
+
+        now += SoakModel.SYNC_MILLIS;
+        assertThat(model.mustNotSelect(WEB, "db", DB)).isTrue();
+    }
+
+    @Test
     void requiresTheLanAndDnsToWorkWithoutTheCloud() {
         model.update(state -> state.isolatedSites.add("plant"));
         now += 1_000_000;

@@ -42,7 +42,7 @@ final class SettingsPage {
         # Node settings
 
         A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
-        `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm values](helm-values.md) instead.
+        `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm value](helm-values.md) of a setting if it has one.
         [reference.conf](../../%s) has further details.
 
         %s\

@@ -7,6 +7,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -69,7 +70,7 @@ public final class FailureDiagnostics {
                 Files.copy(file, directory.resolve(name));
             }
             progress.print("saved logs, node statuses, nftables rules and routes in " + directory);
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             progress.print("failed to save the logs: " + e);
         }
     }

@@ -146,7 +146,7 @@ final class HelmValueDetector {
                 && !facts.named("Node", node).isMissingNode()) {
             errors.add(
                     ("the authority's keys are on %1$s, so the authority cannot run on %2$s: use %1$s, or run 'selvedge uninstall --purge'"
-                                    + " first. If %1$s is lost, run 'kubectl delete node %1$s', repeat this command, and then"
+                                    + " first. If %1$s is lost, replace it with a Node of the same name, and"
                                     + " restore a backup (docs/how-to/back-up-and-restore.md)")
                             .formatted(node, planned));
         }

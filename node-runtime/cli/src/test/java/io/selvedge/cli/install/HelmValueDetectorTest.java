@@ -335,6 +335,6 @@ class HelmValueDetectorTest {
                                 "\n",
                                 cluster.plan("cluster: { name: new, connectorNode: cloud2 }")
                                         .problems()))
-                .contains("cannot be renamed", "keys are on cloud1", "kubectl delete node cloud1");
+                .contains("cannot be renamed", "keys are on cloud1", "a Node of the same name");
     }
 }

@@ -249,8 +249,7 @@ record NodePairDiagnostics(
                 : new CheckResult(
                         Requirement.PROBES,
                         CheckOutcome.FAILED,
-                        "%s in cluster %s does not answer pings"
-                                .formatted(address, target.cluster()),
+                        address + " does not answer pings",
                         List.of(),
                         "%s; run 'selvedge doctor' in cluster %s, and use --port if its network policies drop pings"
                                 .formatted(hostCheckFix(state, node, address), target.cluster()));

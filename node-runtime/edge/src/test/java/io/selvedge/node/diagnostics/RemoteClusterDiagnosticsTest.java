@@ -162,7 +162,9 @@ class RemoteClusterDiagnosticsTest {
     @Test
     void reportsMissingRouteAndUnresponsivePod() throws IOException {
         roundTrip = -1;
-        assertThat(broken("edge1", "10.101.1.7")).contains("probes: 10.101.1.7 does not answer");
+        assertThat(broken("edge1", "10.101.1.7"))
+                .contains(
+                        "probes: 10.101.1.7 does not answer", "'ip route get 10.101.1.7' on edge1");
 
         route("shanghai", RemoteClusterRoutes.State.DOWN);
         assertThat(broken("edge1", "shanghai.edge1"))
