@@ -42,7 +42,7 @@ class SoakIT {
                     "the soak did not start",
                     () -> soak.readOutput().contains("running 1 round"));
             var lab = session.open();
-            lab.netns("box-plant").run("ping", "-c1", "-W1", "10.244.1.200");
+            lab.netns("box-plant").runOrThrow("bash", "-c", "echo >/dev/udp/10.244.1.200/9");
             lab.netns("cloud1")
                     .nft(
                             "table inet planted { chain forward { type filter hook forward priority 0; udp dport 9000 drop; }; }\n");
@@ -71,7 +71,11 @@ class SoakIT {
                         "packets were sent in clear text",
                         "against a policy or a Community")
                 .contains("did not reach cloud1-", "<svg", "IKE daemons: threads", "Disk use")
-                .doesNotContain("ended early", "failed to measure", "did not reach the DNS name");
+                .doesNotContain(
+                        "ended early",
+                        "failed to measure",
+                        "did not reach the DNS name",
+                        "not a backend");
         assertThat(session.exists()).isFalse();
     }
 }
