@@ -64,18 +64,14 @@ class SoakIT {
         }
 
         assertThat(soak.process().exitValue()).as(soak.readOutput()).isOne();
-        var report = Files.readString(directory.resolve("report.html"));
-        assertThat(report)
-                .contains(
-                        "FAILED",
-                        "packets were sent in clear text",
-                        "against a policy or a Community")
-                .contains("did not reach cloud1-", "<svg", "IKE daemons: threads", "Disk use")
-                .doesNotContain(
-                        "ended early",
-                        "failed to measure",
-                        "did not reach the DNS name",
-                        "not a backend");
+        assertThat(Files.readString(directory.resolve("events.log")))
+                .contains("packets were sent in clear text", "against a policy or a Community")
+                .contains("did not reach cloud1-")
+                .doesNotContain("ended early", "failed to measure")
+                .doesNotContain("did not reach the DNS name", "not a backend");
+        assertThat(Files.readString(directory.resolve("report.html")))
+                .contains("FAILED", "packets were sent in clear text")
+                .contains("<svg", "IKE daemons: threads", "Disk use");
         assertThat(session.exists()).isFalse();
     }
 }
