@@ -14,7 +14,6 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -298,7 +297,8 @@ final class SoakProber implements AutoCloseable {
 
     /** Returns whether the last record of a DNS response contains the cluster IP of the target. */
     private boolean endsWithServiceAddress(ByteBuffer response, Target target) throws IOException {
-        var data = Arrays.copyOfRange(response.array(), response.limit() - 4, response.limit());
+        var data = new byte[4];
+        response.get(response.limit() - data.length, data);
         return InetAddress.getByAddress(data)
                 .getHostAddress()
                 .equals(serviceAddresses.get(target.app()));
