@@ -26,6 +26,7 @@ spec:
     - name: CIDRs
       type: string
       jsonPath: .spec.cidrs
+      priority: 1
       description: The limit for the pod CIDRs of the cluster
     - name: Accepted
       type: string

@@ -5,13 +5,16 @@ package io.selvedge.acceptance;
 import static io.selvedge.acceptance.ExampleClusters.PROGRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
+import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.testkit.SharedFixture;
 import io.selvedge.testkit.SharesFixture;
@@ -33,6 +36,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the three clusters of {@code examples/multi-cluster} as pods see them: joining, shared
@@ -104,6 +109,40 @@ class MultiClusterIT {
             assertThat(delivers("bj-edge", other)).as("to %s", other).isFalse();
             assertThat(delivers(other, "bj-edge")).as("from %s", other).isFalse();
         }
+    }
+
+    /** The agent bypasses a routing rule by itself, unless the rule is between its own rules. */
+    @ParameterizedTest
+    @Order(2)
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    edge1  | ip rule %s pref 208 to %s blackhole | add | del | a routing rule
+                    cloud1 | ip rule %s pref 208 to %s prohibit  | add | del | a routing rule
+                    edge1  | iptables %s FORWARD -d %s -j DROP   | -I  | -D  | chain FORWARD of table ip filter
+                    """)
+    void doctorNamesHostRuleThatBlocksOnlyAnotherCluster(
+            String node, String rule, String add, String delete, String cause) {
+        connect();
+        var cluster = lab.cluster("shanghai");
+        var host = cluster.netns(node);
+        var remote = "10.244.0.0/16";
+        var arguments =
+                List.of("doctor", "--config=" + cluster.files().resolve("nodes/cloud1/node.conf"));
+        var command =
+                cluster.netns("cloud1").command(JvmCommand.of(DevTools.class.getName(), arguments));
+        Supplier<String> doctor = () -> ProcessRunner.run(command, "").out();
+        assertThat(doctor.get()).doesNotContain("in another cluster");
+        host.runOrThrow(rule.formatted(add, remote).split(" ", -1));
+        try {
+            Await.until(TIMEOUT, () -> doctor.get().contains(cause));
+            assertThat(doctor.get()).contains("in another cluster", cause);
+        } finally {
+            host.runOrThrow(rule.formatted(delete, remote).split(" ", -1));
+        }
+        Await.until(TIMEOUT, () -> !doctor.get().contains("in another cluster"));
+        assertThat(doctor.get()).doesNotContain("in another cluster");
     }
 
     @Test

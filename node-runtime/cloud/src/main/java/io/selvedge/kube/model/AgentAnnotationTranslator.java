@@ -31,7 +31,7 @@ public final class AgentAnnotationTranslator {
     private static final int NODE_WARNINGS_MAX = 5;
 
     private static final String CHECK =
-            "(api-server|cloud-cni|cni-runtime|conntrack|edges|egress|forwarding|host-ports|multus|pod-addresses|published-ports|replication)";
+            "(api-server|cloud-cni|cni-runtime|conntrack|edges|egress|forwarding|host-ports|multus|pod-addresses|published-ports|remote-pods|replication)";
 
     private record Setting(String name, String valuePattern) {}
 
@@ -53,7 +53,7 @@ public final class AgentAnnotationTranslator {
                     "dns-fallback",
                     new Setting("selvedge.node.dns.fallback", "connector|site|drop|off"),
                     "disabled-checks",
-                    new Setting("selvedge.node.disabled-checks", CHECK + "(," + CHECK + "){0,11}"),
+                    new Setting("selvedge.node.disabled-checks", CHECK + "(," + CHECK + "){0,12}"),
                     "enable-proxy",
                     new Setting("selvedge.node.services.enabled", "true|false"),
                     "dns-cluster-domain",

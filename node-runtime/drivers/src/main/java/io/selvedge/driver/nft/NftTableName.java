@@ -19,6 +19,7 @@ public enum NftTableName {
     OVERLOAD("selvedge-overload"),
     EGRESS_CHECK("selvedge-egress"),
     GOSSIP_CHECK("selvedge-gossip"),
+    CLUSTER_CHECK("selvedge-clusters"),
     TRACE("selvedge-trace");
 
     private final String shortName;

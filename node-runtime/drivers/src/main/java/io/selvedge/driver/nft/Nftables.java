@@ -23,6 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Installs Selvedge's nftables tables, detects changes by other programs, and reads and updates set
@@ -30,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * Calls block. Not thread-safe.
  */
 public final class Nftables implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Nftables.class);
+
     private static final int GET_TABLE = 1;
     private static final int GET_CHAIN = 4;
     private static final int GET_RULE = 7;
@@ -189,6 +193,10 @@ public final class Nftables implements AutoCloseable {
                 if (installed == null) {
                     throw incompatibleObject;
                 }
+                LOG.info(
+                        "replacing the nftables table {}, because it cannot be updated in place: {}",
+                        table.name().fullName(),
+                        incompatibleObject.getMessage());
                 replace(replacement.get());
                 return false;
             }

@@ -251,8 +251,8 @@ record NodePairDiagnostics(
                         CheckOutcome.FAILED,
                         address + " does not answer pings",
                         List.of(),
-                        "%s; run 'selvedge doctor' in cluster %s, and use --port if its network policies drop pings"
-                                .formatted(hostCheckFix(state, node, address), target.cluster()));
+                        "%s; use --port if the network policies of cluster %s drop pings"
+                                .formatted(hostCheckFix(state, node), target.cluster()));
     }
 
     /**
@@ -312,17 +312,14 @@ record NodePairDiagnostics(
                                     .formatted(tested, name(state, node)),
                             List.of(),
                             "check that the pod is running, and that the network policies of cluster %s allow all of %s, in the form in which that cluster sees it; %s"
-                                    .formatted(
-                                            cluster, sources, hostCheckFix(state, node, address)));
+                                    .formatted(cluster, sources, hostCheckFix(state, node)));
         };
     }
 
-    /**
-     * Returns the advice for what health probes check within a cluster, but not between clusters.
-     */
-    private static String hostCheckFix(ViewAndPlan state, Subject node, IpAddress address) {
-        return "on %s and on the remote node, look for a firewall or a routing rule that blocks the other cluster, starting with 'ip rule' and 'ip route get %s' on %1$s"
-                .formatted(name(state, node), address);
+    /** Returns the advice for a blocked path. The host checks find only outbound blocks. */
+    private static String hostCheckFix(ViewAndPlan state, Subject node) {
+        return "run 'selvedge doctor' in both clusters; if it finds nothing, look for a firewall on %s and on the remote node that drops packets from the other cluster"
+                .formatted(name(state, node));
     }
 
     ExplainReply body(

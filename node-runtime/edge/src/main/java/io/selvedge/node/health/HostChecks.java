@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 
 /**
  * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, the
- * paths to the edges and the API servers, and what new pods and connections need from the host.
- * Each check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
- * called from one thread, about once per second unless the checks are idle.
+ * paths to the edges, other clusters and the API servers, and what new pods and connections need
+ * from the host. Each check blocks on its own thread, so a slow check delays no other check. {@link
+ * #tick} must be called from one thread, about once per second unless the checks are idle.
  */
 public final class HostChecks {
 
@@ -77,6 +77,9 @@ public final class HostChecks {
                 "replication",
                 new GossipFirewallCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
 
+        add(
+                "remote-pods",
+                new RemoteClusterCheck(deps.host(), deps.pod(), firewall, deps.network()));
         add("api-server", new ApiServerCheck());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
         add(

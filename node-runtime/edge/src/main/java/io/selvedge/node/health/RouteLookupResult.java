@@ -45,16 +45,18 @@ record RouteLookupResult(String command, @Nullable String device, String table) 
         var results = new ArrayList<RouteLookupResult>();
         for (int i = 0; i < commands.size(); i++) {
             var line = failed.contains(i) || !lines.hasNext() ? "" : lines.next();
-            var device = DEVICE.matcher(line);
-            var table = TABLE.matcher(line);
-            results.add(
-                    new RouteLookupResult(
-                            commands.get(i),
-                            line.startsWith("local ")
-                                    ? "lo"
-                                    : device.find() ? device.group(1) : null,
-                            table.find() ? table.group(1) : "main"));
+            results.add(parse(commands.get(i), line));
         }
         return results;
+    }
+
+    /** Parses one route in the output of ip(8). An empty line stands for a rejected packet. */
+    static RouteLookupResult parse(String command, String line) {
+        var device = DEVICE.matcher(line);
+        var table = TABLE.matcher(line);
+        return new RouteLookupResult(
+                command,
+                line.startsWith("local ") ? "lo" : device.find() ? device.group(1) : null,
+                table.find() ? table.group(1) : "main");
     }
 }

@@ -180,6 +180,7 @@ public record NodeSettings(
                         "multus",
                         "pod-addresses",
                         "published-ports",
+                        "remote-pods",
                         "replication");
         var names =
                 Stream.of(config.getString("disabled-checks").split("[, ]", -1))
