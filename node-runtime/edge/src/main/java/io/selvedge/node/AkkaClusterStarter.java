@@ -47,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -74,6 +75,10 @@ final class AkkaClusterStarter implements AutoCloseable {
      */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
+    /** The silence after which a connection is closed. A peer that still runs reconnects. */
+    private static final Duration DEAD_CONNECTION_AGE = Duration.ofMinutes(15);
+
+    private final AtomicLong sweptAt = new AtomicLong(MonotonicClock.nowMillis());
     private final NodeSettings settings;
     private final NodeIdentity identity;
     private final StatusRegistry statusRegistry;
@@ -178,6 +183,7 @@ final class AkkaClusterStarter implements AutoCloseable {
         if (view == null || clusterManager == null) {
             return;
         }
+        closeDeadConnections();
         var addresses =
                 peers.stream()
                         .map(view::grant)
@@ -242,6 +248,7 @@ final class AkkaClusterStarter implements AutoCloseable {
         var running = clusterManager;
         if (running != null) {
             updateSeeds(running, view);
+            closeDeadConnections();
             // A node that is revoked itself must not remove the other members.
             if (before != null && view.grant(identity.subject()) != null) {
                 disconnect(running, view.rejectedSince(before, identity.grant()));
@@ -272,6 +279,26 @@ final class AkkaClusterStarter implements AutoCloseable {
                         LOG.info(
                                 "the idle connections of revoked nodes remain until their next use: {}",
                                 failed.getMessage());
+                    }
+                });
+    }
+
+    /** Closes the connections that rebooted peers have left behind, at most once per timeout. */
+    private void closeDeadConnections() {
+        long now = MonotonicClock.nowMillis();
+        long last = sweptAt.get();
+        if (now - last < DEAD_CONNECTION_AGE.toMillis() || !sweptAt.compareAndSet(last, now)) {
+            return;
+        }
+        Thread.ofVirtual()
+                .name("close-dead-connections")
+                .start(() -> {
+                    try {
+                        aborter()
+                                .abortIdleInbound(
+                                        identity.grant().fabricAddress(), DEAD_CONNECTION_AGE);
+                    } catch (IOException failed) {
+                        LOG.info("failed to close dead connections: {}", failed.getMessage());
                     }
                 });
     }

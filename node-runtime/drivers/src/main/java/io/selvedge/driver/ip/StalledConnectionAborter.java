@@ -5,8 +5,10 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 
 /**
  * Aborts this host's TCP connections to one port that have been retransmitting for several seconds.
@@ -29,6 +31,12 @@ public record StalledConnectionAborter(CommandRunner commands, int port) {
     private static final Pattern SS_LINE =
             Pattern.compile(SS_PEER + " +timer:\\(on,[^,]*,(\\d+)\\)");
 
+    /** Matches the remote end of a connection, and the milliseconds since it last sent data. */
+    private static final Pattern SS_IDLE =
+            Pattern.compile(":\\d+ +(\\S+:\\d+)\\s.* lastrcv:(\\d+)");
+
+    private static final int KILL_BATCH_SIZE = 50;
+
     /**
      * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a
      * kernel without CONFIG_INET_DIAG_DESTROY, the connections are left to time out.
@@ -46,6 +54,25 @@ public record StalledConnectionAborter(CommandRunner commands, int port) {
                         "sport = :%s and dport = :%d and dst [%s]"
                                 .formatted(line.group(1), port, line.group(2)));
             }
+        }
+    }
+
+    /**
+     * Aborts the connections to the port of a local address that have received no data for the
+     * given time. Without TCP keepalives, those of a peer that lost power would stay open forever.
+     */
+    public void abortIdleInbound(IpAddress local, Duration idle) throws IOException {
+        var inbound = "src [%s]:%d".formatted(local, port);
+        var all = commands.run("", "ss", "-HtniO", "state", "established", inbound);
+        var batches =
+                SS_IDLE.matcher(all)
+                        .results()
+                        .filter(line -> Long.parseLong(line.group(2)) >= idle.toMillis())
+                        .map(line -> "dst " + line.group(1))
+                        .gather(Gatherers.windowFixed(KILL_BATCH_SIZE));
+        for (var batch : batches.toList()) {
+            var filter = "%s and ( %s )".formatted(inbound, String.join(" or ", batch));
+            commands.run("", "ss", "-Htn", "--kill", filter);
         }
     }
 

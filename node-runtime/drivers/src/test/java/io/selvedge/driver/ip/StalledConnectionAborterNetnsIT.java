@@ -15,9 +15,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("kernel")
 class StalledConnectionAborterNetnsIT {
@@ -70,6 +73,38 @@ class StalledConnectionAborterNetnsIT {
 
             assertThat(node.exec("ss -Htn")).hasLineCount(2).contains(":" + other.getLocalPort());
             assertThatThrownBy(outbound.getInputStream()::read).isInstanceOf(SocketException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"127.0.0.1", "::1"})
+    void closesOnlyIdleInboundConnections(String local) throws IOException {
+        var sockets = new ArrayList<Socket>();
+        try (var node = NetworkNamespace.create("machine-i");
+                var _ = node.inside(StalledConnectionAborterNetnsIT::listen);
+                var otherAddress = node.inside(() -> connect("127.0.0.2"));
+                var active = node.inside(() -> connect(local))) {
+            while (sockets.size() < 20) {
+                sockets.add(node.inside(() -> connect(local)));
+            }
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() ->
+                            node.exec("ss -HtniO sport = :" + PORT)
+                                    .lines()
+                                    .allMatch(line ->
+                                            line.matches(".* lastrcv:([5-9]|\\d\\d+)\\d{3} .*")));
+            active.getOutputStream().write(1);
+
+            new StalledConnectionAborter(node.commands(), PORT)
+                    .abortIdleInbound(IpAddress.parse(local), Duration.ofSeconds(5));
+
+            assertThat(node.exec("ss -Htn sport = :" + PORT))
+                    .hasLineCount(2)
+                    .contains(":" + active.getLocalPort(), ":" + otherAddress.getLocalPort());
+        } finally {
+            for (var socket : sockets) {
+                socket.close();
+            }
         }
     }
 
