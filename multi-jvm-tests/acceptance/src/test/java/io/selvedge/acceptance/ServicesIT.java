@@ -361,7 +361,18 @@ class ServicesIT {
             done.set(true);
             caller.join();
         }
-        assertThat(responders).as(fabric::diagnostics).containsExactly("edge2-a");
+        assertThat(responders)
+                .as(() -> fabric.diagnostics() + unansweredConnections())
+                .containsExactly("edge2-a");
+    }
+
+    /** Shows to which backend each lost SYN was sent, and whether its TCP stack dropped it. */
+    private static String unansweredConnections() {
+        return fabric.lab()
+                        .netns("edge1")
+                        .run("conntrack", "-L", "-p", "tcp", "--state", "SYN_SENT")
+                        .out()
+                + fabric.lab().netns("edge2-a").run("nstat", "--ignore", "--noupdate").out();
     }
 
     private static ServiceConnectionTester call(String from, String address) {
