@@ -111,14 +111,14 @@ class MultiClusterIT {
         }
     }
 
-    /** The agent bypasses a routing rule by itself, unless the rule is between its own rules. */
+    /** The agent bypasses a routing rule by itself, unless the rule is first or between its own. */
     @ParameterizedTest
     @Order(2)
     @CsvSource(
             delimiter = '|',
             textBlock =
                     """
-                    edge1  | ip rule %s pref 208 to %s blackhole | add | del | a routing rule
+                    edge1  | ip rule %s pref 1 to %s blackhole   | add | del | a routing rule
                     cloud1 | ip rule %s pref 208 to %s prohibit  | add | del | a routing rule
                     edge1  | iptables %s FORWARD -d %s -j DROP   | -I  | -D  | chain FORWARD of table ip filter
                     """)

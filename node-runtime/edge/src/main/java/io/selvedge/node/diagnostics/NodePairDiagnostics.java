@@ -318,7 +318,7 @@ record NodePairDiagnostics(
 
     /** Returns the advice for a blocked path. The host checks find only outbound blocks. */
     private static String hostCheckFix(ViewAndPlan state, Subject node) {
-        return "run 'selvedge doctor' in both clusters; if it finds nothing, look for a firewall on %s and on the remote node that drops packets from the other cluster"
+        return "run 'selvedge doctor' in both clusters; if it finds nothing, look for a firewall on %s and on the remote node that drops packets to or from the other cluster"
                 .formatted(name(state, node));
     }
 

@@ -12,6 +12,7 @@ import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.FilterResource.OverlappingUnderlayPrefix;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
@@ -98,6 +99,10 @@ final class RemoteClusterCheck implements HostCheck {
                 }
             }
         }
+        // Where a LAN overlaps another cluster, Selvedge itself routes to the LAN and reports that.
+        for (var lan : plan.resources(OverlappingUnderlayPrefix.class)) {
+            targets.removeIf(each -> lan.cidr().contains(each.flow().to()));
+        }
         return run(targets, probe == null ? null : probe.bridge());
     }
 
@@ -163,26 +168,34 @@ final class RemoteClusterCheck implements HostCheck {
             var counts = checkpoints.read();
             for (var target : targets) {
                 var count = Objects.requireNonNull(counts.get(selector(target)));
-                if (count.entered() > 0 && count.unchanged() + count.translated() == 0) {
+                if (count.entered() == 0) {
+                    throw new IOException("the probe pod sent no packet to " + target.remote());
+                }
+                if (count.unchanged() + count.translated() == 0) {
                     var drop =
                             new NftPacketTracer(host)
                                     .trace(List.of(target.flow()), () -> send(List.of(target), 4))
                                     .of(target.flow())
                                     .dropped();
                     if (drop == null || !drop.isManaged()) {
-                        var packets = "packets from pods to %s in another cluster";
-                        return new FirewallDropExplainer(host)
-                                .explain(
-                                        packets.formatted(target.remote()),
-                                        drop,
-                                        target.remote(),
-                                        target.local(),
-                                        true);
+                        return describeDrop(target, drop);
                     }
                 }
             }
         }
         return null;
+    }
+
+    private Problem describeDrop(Target target, NftPacketTracer.@Nullable Drop drop)
+            throws IOException {
+        var packets = "packets from pods to %s in another cluster".formatted(target.remote());
+        var problem =
+                new FirewallDropExplainer(host)
+                        .explain(packets, drop, target.remote(), target.local(), true);
+        if (problem == null) {
+            throw new IOException(packets + " are lost on this host, but no rule drops them");
+        }
+        return problem;
     }
 
     private static PacketSelector selector(Target target) {
@@ -201,7 +214,7 @@ final class RemoteClusterCheck implements HostCheck {
                 var _ = PortChecker.unanswered(pod, ports, ROUND_MILLIS);
             }
         } catch (IOException unsent) {
-            // The health probes report a probe pod that cannot send.
+            // The counters then show that no packet was sent.
         }
     }
 }
