@@ -50,7 +50,7 @@ record RouteLookupResult(String command, @Nullable String device, String table) 
         return results;
     }
 
-    /** Parses one route in the output of ip(8). An empty line stands for a rejected packet. */
+    /** Parses one route in the output of ip(8). An empty line means a rejected packet. */
     static RouteLookupResult parse(String command, String line) {
         var device = DEVICE.matcher(line);
         var table = TABLE.matcher(line);

@@ -164,7 +164,9 @@ class RemoteClusterDiagnosticsTest {
         roundTrip = -1;
         assertThat(broken("edge1", "10.101.1.7"))
                 .contains(
-                        "probes: 10.101.1.7 does not answer", "'ip route get 10.101.1.7' on edge1");
+                        "probes: 10.101.1.7 does not answer",
+                        "'selvedge doctor' in both clusters",
+                        "a firewall on edge1");
 
         route("shanghai", RemoteClusterRoutes.State.DOWN);
         assertThat(broken("edge1", "shanghai.edge1"))
