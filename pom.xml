@@ -616,9 +616,10 @@
             <version>3.11.0</version>
             <configuration>
               <java>
+                <includes><include>src/**/*.java</include></includes>
                 <googleJavaFormat>
                   <version>${google-java-format.version}</version>
-                  <style>AOSP</style>
+                  <reflowLongStrings>true</reflowLongStrings>
                 </googleJavaFormat>
                 <removeUnusedImports/>
                 <licenseHeader>
