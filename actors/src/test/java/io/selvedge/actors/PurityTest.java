@@ -17,48 +17,48 @@ import java.util.Random;
  * a random generator of its own.
  */
 @AnalyzeClasses(
-        packages = "io.selvedge.actors",
-        importOptions = ImportOption.DoNotIncludeTests.class)
+    packages = "io.selvedge.actors",
+    importOptions = ImportOption.DoNotIncludeTests.class)
 class PurityTest {
-    private static final String[] PURE_PACKAGES = {
-        "io.selvedge.actors.entity..",
-        "io.selvedge.actors.command..",
-        "io.selvedge.actors.allocation..",
-        "io.selvedge.actors.publication..",
-        "io.selvedge.actors.fabric..",
-        "io.selvedge.actors.authority..",
-        "io.selvedge.actors.node..",
-        "io.selvedge.actors.tunnel..",
-        "io.selvedge.actors.resource.."
-    };
+  private static final String[] PURE_PACKAGES = {
+    "io.selvedge.actors.entity..",
+    "io.selvedge.actors.command..",
+    "io.selvedge.actors.allocation..",
+    "io.selvedge.actors.publication..",
+    "io.selvedge.actors.fabric..",
+    "io.selvedge.actors.authority..",
+    "io.selvedge.actors.node..",
+    "io.selvedge.actors.tunnel..",
+    "io.selvedge.actors.resource.."
+  };
 
-    @ArchTest
-    static final ArchRule NO_AKKA_OR_IO_DEPENDENCIES =
-            noClasses()
-                    .that()
-                    .resideInAnyPackage(PURE_PACKAGES)
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(
-                            "akka..",
-                            "scala..",
-                            "java.io..",
-                            "java.net..",
-                            "java.nio.file..",
-                            "java.util.concurrent..")
-                    .because("the same logic runs both in actors and in property tests");
+  @ArchTest
+  static final ArchRule NO_AKKA_OR_IO_DEPENDENCIES =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE_PACKAGES)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "akka..",
+              "scala..",
+              "java.io..",
+              "java.net..",
+              "java.nio.file..",
+              "java.util.concurrent..")
+          .because("the same logic runs both in actors and in property tests");
 
-    @ArchTest
-    static final ArchRule NO_CLOCK_OR_RANDOM_DEPENDENCIES =
-            noClasses()
-                    .that()
-                    .resideInAnyPackage(PURE_PACKAGES)
-                    .should()
-                    .dependOnClassesThat()
-                    .belongToAnyOf(Clock.class, Random.class)
-                    .orShould()
-                    .callMethod(Instant.class, "now")
-                    .orShould()
-                    .callMethod(System.class, "currentTimeMillis")
-                    .because("a repeated command must lead to the same decision");
+  @ArchTest
+  static final ArchRule NO_CLOCK_OR_RANDOM_DEPENDENCIES =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE_PACKAGES)
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(Clock.class, Random.class)
+          .orShould()
+          .callMethod(Instant.class, "now")
+          .orShould()
+          .callMethod(System.class, "currentTimeMillis")
+          .because("a repeated command must lead to the same decision");
 }

@@ -19,9 +19,9 @@ import java.util.SortedMap;
  *     and {@code health} use
  */
 public record ConnectivityExplainerInputs(
-        View view,
-        Plan plan,
-        SortedMap<String, PeerPath> paths,
-        SortedMap<String, PeerHealth> health,
-        SortedMap<String, String> faults,
-        long millis) {}
+    View view,
+    Plan plan,
+    SortedMap<String, PeerPath> paths,
+    SortedMap<String, PeerHealth> health,
+    SortedMap<String, String> faults,
+    long millis) {}

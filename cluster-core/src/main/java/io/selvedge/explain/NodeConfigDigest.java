@@ -14,55 +14,55 @@ import java.util.TreeSet;
  * they contain the same versions of these records.
  */
 public final class NodeConfigDigest {
-    private NodeConfigDigest() {}
+  private NodeConfigDigest() {}
 
-    /**
-     * Returns the digest of the settings, grants and Communities that affect the node in the given
-     * view, as 16 hex digits.
-     */
-    public static String of(View view, Subject node) {
-        var records = new TreeSet<String>();
-        var settings = view.settings();
-        if (settings != null) {
-            records.add(settings.record());
-        }
-        addGrant(records, view, node);
-        var grant = view.nodeGrant(node);
-        if (grant != null) {
-            for (var name : grant.communities()) {
-                var community = view.communities().get(name);
-                if (community != null) {
-                    records.add(community.record());
-                    community.payload().members().forEach(each -> addGrant(records, view, each));
-                }
-            }
-        }
-        return Digests.shortHex(String.join("\n", records));
+  /**
+   * Returns the digest of the settings, grants and Communities that affect the node in the given
+   * view, as 16 hex digits.
+   */
+  public static String of(View view, Subject node) {
+    var records = new TreeSet<String>();
+    var settings = view.settings();
+    if (settings != null) {
+      records.add(settings.record());
     }
+    addGrant(records, view, node);
+    var grant = view.nodeGrant(node);
+    if (grant != null) {
+      for (var name : grant.communities()) {
+        var community = view.communities().get(name);
+        if (community != null) {
+          records.add(community.record());
+          community.payload().members().forEach(each -> addGrant(records, view, each));
+        }
+      }
+    }
+    return Digests.shortHex(String.join("\n", records));
+  }
 
-    /**
-     * Returns the digest of all settings, grants and Communities that the node should receive. A
-     * node in the cloud receives all of them; for an edge the result equals {@link #of}.
-     */
-    public static String expectedOn(View view, Subject node) {
-        var grant = view.nodeGrant(node);
-        if (grant == null || grant.isEdge()) {
-            return of(view, node);
-        }
-        var records = new TreeSet<String>();
-        var settings = view.settings();
-        if (settings != null) {
-            records.add(settings.record());
-        }
-        view.grants().values().forEach(each -> records.add(each.record()));
-        view.communities().values().forEach(each -> records.add(each.record()));
-        return Digests.shortHex(String.join("\n", records));
+  /**
+   * Returns the digest of all settings, grants and Communities that the node should receive. A node
+   * in the cloud receives all of them; for an edge the result equals {@link #of}.
+   */
+  public static String expectedOn(View view, Subject node) {
+    var grant = view.nodeGrant(node);
+    if (grant == null || grant.isEdge()) {
+      return of(view, node);
     }
+    var records = new TreeSet<String>();
+    var settings = view.settings();
+    if (settings != null) {
+      records.add(settings.record());
+    }
+    view.grants().values().forEach(each -> records.add(each.record()));
+    view.communities().values().forEach(each -> records.add(each.record()));
+    return Digests.shortHex(String.join("\n", records));
+  }
 
-    private static void addGrant(Set<String> records, View view, Subject node) {
-        var grant = view.grant(node);
-        if (grant != null) {
-            records.add(grant.record());
-        }
+  private static void addGrant(Set<String> records, View view, Subject node) {
+    var grant = view.grant(node);
+    if (grant != null) {
+      records.add(grant.record());
     }
+  }
 }

@@ -18,47 +18,43 @@ import java.util.stream.Stream;
  */
 public record TranslatedPrefix(String cluster, Cidr podCIDR, String from, Cidr reachedAt) {
 
-    /**
-     * Returns the translated pod CIDRs of another cluster, followed by those of this cluster in the
-     * other cluster. The list is empty unless both clusters are admitted.
-     */
-    public static List<TranslatedPrefix> between(ClusterSetView set, String other) {
-        var own = set.own();
-        var remote = set.clusters().get(other);
-        return own == null || remote == null
-                ? List.of()
-                : Stream.concat(of(remote, own), of(own, remote)).toList();
-    }
+  /**
+   * Returns the translated pod CIDRs of another cluster, followed by those of this cluster in the
+   * other cluster. The list is empty unless both clusters are admitted.
+   */
+  public static List<TranslatedPrefix> between(ClusterSetView set, String other) {
+    var own = set.own();
+    var remote = set.clusters().get(other);
+    return own == null || remote == null
+        ? List.of()
+        : Stream.concat(of(remote, own), of(own, remote)).toList();
+  }
 
-    private static Stream<TranslatedPrefix> of(
-            TrustedMemberCluster cluster, TrustedMemberCluster from) {
-        return cluster.published().podCidrs().stream()
-                .map(exposed ->
-                        new TranslatedPrefix(
-                                cluster.name(),
-                                local(cluster, exposed),
-                                from.name(),
-                                local(from, exposed)))
-                .filter(each -> !each.podCIDR.equals(each.reachedAt));
-    }
+  private static Stream<TranslatedPrefix> of(
+      TrustedMemberCluster cluster, TrustedMemberCluster from) {
+    return cluster.published().podCidrs().stream()
+        .map(exposed ->
+            new TranslatedPrefix(
+                cluster.name(), local(cluster, exposed), from.name(), local(from, exposed)))
+        .filter(each -> !each.podCIDR.equals(each.reachedAt));
+  }
 
-    private static Cidr local(TrustedMemberCluster in, Cidr exposed) {
-        return Cidr.of(in.admission().translation().toLocal(exposed.base()), exposed.length());
-    }
+  private static Cidr local(TrustedMemberCluster in, Cidr exposed) {
+    return Cidr.of(in.admission().translation().toLocal(exposed.base()), exposed.length());
+  }
 
-    /** Returns the address that a pod has in its own cluster, given its address in this cluster. */
-    static IpAddress realAddress(
-            ClusterSetView set, TrustedMemberCluster cluster, IpAddress local) {
-        return cluster.admission().translation().toLocal(set.translation().toExposed(local));
-    }
+  /** Returns the address that a pod has in its own cluster, given its address in this cluster. */
+  static IpAddress realAddress(ClusterSetView set, TrustedMemberCluster cluster, IpAddress local) {
+    return cluster.admission().translation().toLocal(set.translation().toExposed(local));
+  }
 
-    /** Returns the sentences of several prefixes on one line. */
-    public static String describe(List<TranslatedPrefix> prefixes) {
-        return Texts.join("; ", prefixes);
-    }
+  /** Returns the sentences of several prefixes on one line. */
+  public static String describe(List<TranslatedPrefix> prefixes) {
+    return Texts.join("; ", prefixes);
+  }
 
-    @Override
-    public String toString() {
-        return "%s reaches %s of %s at %s".formatted(from, podCIDR, cluster, reachedAt);
-    }
+  @Override
+  public String toString() {
+    return "%s reaches %s of %s at %s".formatted(from, podCIDR, cluster, reachedAt);
+  }
 }

@@ -13,16 +13,14 @@ import java.util.stream.StreamSupport;
  * @param status the Akka member status: Joining, WeaklyUp, Up, Leaving, Exiting or Down
  */
 public record AkkaClusterMember(String address, String status, boolean reachable) {
-    static List<AkkaClusterMember> seenBy(Cluster cluster) {
-        var state = cluster.state();
-        return StreamSupport.stream(state.getMembers().spliterator(), false)
-                .map(member ->
-                        new AkkaClusterMember(
-                                member.address().getHost().orElse("")
-                                        + ":"
-                                        + member.address().getPort().orElse(0),
-                                member.status().toString(),
-                                !state.getUnreachable().contains(member)))
-                .toList();
-    }
+  static List<AkkaClusterMember> seenBy(Cluster cluster) {
+    var state = cluster.state();
+    return StreamSupport.stream(state.getMembers().spliterator(), false)
+        .map(member ->
+            new AkkaClusterMember(
+                member.address().getHost().orElse("") + ":" + member.address().getPort().orElse(0),
+                member.status().toString(),
+                !state.getUnreachable().contains(member)))
+        .toList();
+  }
 }

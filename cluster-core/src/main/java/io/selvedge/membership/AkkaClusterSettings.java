@@ -12,15 +12,14 @@ import io.selvedge.model.Payload.NodeGrant;
  *     nodes
  */
 public record AkkaClusterSettings(
-        IpAddress fabricAddress, int port, boolean isCloud, TlsStores stores, TlsPeerCheck peers) {
-    /**
-     * Returns whether two nodes belong to the same Akka cluster. The nodes that can run the
-     * authority form one cluster, and the edges of each site another. A cloud agent is alone in its
-     * cluster.
-     */
-    public static boolean shareCluster(NodeGrant one, NodeGrant other) {
-        return one.equals(other)
-                || (one.hasAuthority() && other.hasAuthority())
-                || (one.isEdge() && other.isEdge() && one.site().equals(other.site()));
-    }
+    IpAddress fabricAddress, int port, boolean isCloud, TlsStores stores, TlsPeerCheck peers) {
+  /**
+   * Returns whether two nodes belong to the same Akka cluster. The nodes that can run the authority
+   * form one cluster, and the edges of each site another. A cloud agent is alone in its cluster.
+   */
+  public static boolean shareCluster(NodeGrant one, NodeGrant other) {
+    return one.equals(other)
+        || (one.hasAuthority() && other.hasAuthority())
+        || (one.isEdge() && other.isEdge() && one.site().equals(other.site()));
+  }
 }

@@ -18,25 +18,25 @@ import java.util.stream.Collectors;
  * authenticates. Thread-safe.
  */
 final class AkkaJoinRateLimiter {
-    private final KeyedLimiter<String> requests =
-            new KeyedLimiter<>(FloodLimits.CLUSTER_JOINS, FloodLimits.MAX_JOIN_SENDERS);
+  private final KeyedLimiter<String> requests =
+      new KeyedLimiter<>(FloodLimits.CLUSTER_JOINS, FloodLimits.MAX_JOIN_SENDERS);
 
-    private Set<String> cloud = Set.of();
+  private Set<String> cloud = Set.of();
 
-    /**
-     * Exempts the given cloud nodes from the limit on join requests. The authority's entities wait
-     * for these nodes to join, so a delayed join would delay the entities too.
-     */
-    synchronized void exempt(List<IpAddress> nodes) {
-        cloud = nodes.stream().map(AkkaAddressConverter::of).collect(Collectors.toSet());
-    }
+  /**
+   * Exempts the given cloud nodes from the limit on join requests. The authority's entities wait
+   * for these nodes to join, so a delayed join would delay the entities too.
+   */
+  synchronized void exempt(List<IpAddress> nodes) {
+    cloud = nodes.stream().map(AkkaAddressConverter::of).collect(Collectors.toSet());
+  }
 
-    synchronized boolean isCloud(String host) {
-        return cloud.contains(host);
-    }
+  synchronized boolean isCloud(String host) {
+    return cloud.contains(host);
+  }
 
-    synchronized boolean allows(Address node, long nanos) {
-        var host = node.getHost().orElse("");
-        return isCloud(host) || requests.bucket(host).tryTakeWhole(Instant.EPOCH.plusNanos(nanos));
-    }
+  synchronized boolean allows(Address node, long nanos) {
+    var host = node.getHost().orElse("");
+    return isCloud(host) || requests.bucket(host).tryTakeWhole(Instant.EPOCH.plusNanos(nanos));
+  }
 }

@@ -18,67 +18,66 @@ import javax.net.ssl.SSLException;
  * The stream consists of a preamble followed by length-prefixed frames. Not thread-safe.
  */
 final class ArterySenderParser {
-    private static final int PREAMBLE_SIZE = 5;
+  private static final int PREAMBLE_SIZE = 5;
 
-    private enum ParseState {
-        PREAMBLE,
-        LENGTH,
-        FRAME
+  private enum ParseState {
+    PREAMBLE,
+    LENGTH,
+    FRAME
+  }
+
+  private final int maxFrameSize;
+  private ParseState part = ParseState.PREAMBLE;
+  private ByteBuffer pending = ByteBuffer.allocate(PREAMBLE_SIZE);
+
+  ArterySenderParser(int maxFrameSize) {
+    this.maxFrameSize = maxFrameSize;
+  }
+
+  /**
+   * Consumes the bytes and returns the sender hosts of the frames that they complete.
+   *
+   * @throws SSLException if the bytes are not a valid Artery stream
+   */
+  List<String> read(ByteBuffer bytes) throws SSLException {
+    var hosts = new ArrayList<String>();
+    while (bytes.hasRemaining()) {
+      int taken = Math.min(bytes.remaining(), pending.remaining());
+      pending.put(bytes.slice(bytes.position(), taken));
+      bytes.position(bytes.position() + taken);
+      if (!pending.hasRemaining()) {
+        complete(pending.flip().order(ByteOrder.LITTLE_ENDIAN), hosts);
+      }
     }
+    return hosts;
+  }
 
-    private final int maxFrameSize;
-    private ParseState part = ParseState.PREAMBLE;
-    private ByteBuffer pending = ByteBuffer.allocate(PREAMBLE_SIZE);
-
-    ArterySenderParser(int maxFrameSize) {
-        this.maxFrameSize = maxFrameSize;
+  private void complete(ByteBuffer buffer, List<String> hosts) throws SSLException {
+    if (part == ParseState.FRAME) {
+      addSender(buffer, hosts);
     }
-
-    /**
-     * Consumes the bytes and returns the sender hosts of the frames that they complete.
-     *
-     * @throws SSLException if the bytes are not a valid Artery stream
-     */
-    List<String> read(ByteBuffer bytes) throws SSLException {
-        var hosts = new ArrayList<String>();
-        while (bytes.hasRemaining()) {
-            int taken = Math.min(bytes.remaining(), pending.remaining());
-            pending.put(bytes.slice(bytes.position(), taken));
-            bytes.position(bytes.position() + taken);
-            if (!pending.hasRemaining()) {
-                complete(pending.flip().order(ByteOrder.LITTLE_ENDIAN), hosts);
-            }
-        }
-        return hosts;
+    int next = part == ParseState.LENGTH ? buffer.getInt() : Integer.BYTES;
+    if (next < 1 || next > maxFrameSize) {
+      throw new SSLException("invalid Artery frame length: " + next + " bytes");
     }
+    part = part == ParseState.LENGTH ? ParseState.FRAME : ParseState.LENGTH;
+    pending = ByteBuffer.allocate(next);
+  }
 
-    private void complete(ByteBuffer buffer, List<String> hosts) throws SSLException {
-        if (part == ParseState.FRAME) {
-            addSender(buffer, hosts);
-        }
-        int next = part == ParseState.LENGTH ? buffer.getInt() : Integer.BYTES;
-        if (next < 1 || next > maxFrameSize) {
-            throw new SSLException("invalid Artery frame length: " + next + " bytes");
-        }
-        part = part == ParseState.LENGTH ? ParseState.FRAME : ParseState.LENGTH;
-        pending = ByteBuffer.allocate(next);
+  /**
+   * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so
+   * that a crafted frame cannot show one sender to this check and another sender to Artery.
+   */
+  private static void addSender(ByteBuffer frame, List<String> hosts) throws SSLException {
+    try {
+      var header = HeaderBuilder.in(NoInboundCompressions$.MODULE$);
+      new EnvelopeBuffer(frame).parseHeader(header);
+      if (!header.isNoSender()) {
+        hosts.add(
+            Objects.requireNonNullElse(URI.create(header.senderActorRefPath()).getHost(), ""));
+      }
+    } catch (RuntimeException unreadable) {
+      throw new SSLException("failed to parse the sender of an Artery frame", unreadable);
     }
-
-    /**
-     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so
-     * that a crafted frame cannot show one sender to this check and another sender to Artery.
-     */
-    private static void addSender(ByteBuffer frame, List<String> hosts) throws SSLException {
-        try {
-            var header = HeaderBuilder.in(NoInboundCompressions$.MODULE$);
-            new EnvelopeBuffer(frame).parseHeader(header);
-            if (!header.isNoSender()) {
-                hosts.add(
-                        Objects.requireNonNullElse(
-                                URI.create(header.senderActorRefPath()).getHost(), ""));
-            }
-        } catch (RuntimeException unreadable) {
-            throw new SSLException("failed to parse the sender of an Artery frame", unreadable);
-        }
-    }
+  }
 }

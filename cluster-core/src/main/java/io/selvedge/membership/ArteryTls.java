@@ -22,73 +22,73 @@ import scala.Option;
  * name.
  */
 public final class ArteryTls implements SSLEngineProvider {
-    private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
 
-    private final ActorSystem system;
-    private final ReloadingTlsContext tls;
-    private final int maxFrameSize;
-    private final Predicate<String> mayForward;
+  private final ActorSystem system;
+  private final ReloadingTlsContext tls;
+  private final int maxFrameSize;
+  private final Predicate<String> mayForward;
 
-    public ArteryTls(ActorSystem system) {
-        this.system = system;
-        maxFrameSize =
-                system.settings()
-                        .config()
-                        .getBytes("akka.remote.artery.advanced.maximum-frame-size")
-                        .intValue();
-        var mailboxes = system.settings().setup().get(MailboxLimiter.class);
-        mayForward = host -> mailboxes.isPresent() && mailboxes.get().joinLimiter().isCloud(host);
-        var config =
-                system.settings().config().getConfig("akka.remote.artery.ssl.config-ssl-engine");
-        try {
-            tls =
-                    new ReloadingTlsContext(
-                            new TlsStores(
-                                    Path.of(config.getString("key-store")),
-                                    Path.of(config.getString("trust-store")),
-                                    config.getString("key-store-password")));
-        } catch (IOException unusable) {
-            throw new UncheckedIOException(unusable);
-        }
+  public ArteryTls(ActorSystem system) {
+    this.system = system;
+    maxFrameSize =
+        system
+            .settings()
+            .config()
+            .getBytes("akka.remote.artery.advanced.maximum-frame-size")
+            .intValue();
+    var mailboxes = system.settings().setup().get(MailboxLimiter.class);
+    mayForward = host -> mailboxes.isPresent() && mailboxes.get().joinLimiter().isCloud(host);
+    var config = system.settings().config().getConfig("akka.remote.artery.ssl.config-ssl-engine");
+    try {
+      tls =
+          new ReloadingTlsContext(
+              new TlsStores(
+                  Path.of(config.getString("key-store")),
+                  Path.of(config.getString("trust-store")),
+                  config.getString("key-store-password")));
+    } catch (IOException unusable) {
+      throw new UncheckedIOException(unusable);
     }
+  }
 
-    @Override
-    public SSLEngine createServerSSLEngine(String host, int port) {
-        var senders = new ArterySenderParser(maxFrameSize);
-        return TlsContexts.server(
-                tls.get(),
-                system,
-                (peer, plain) -> {
-                    for (var claimed : senders.read(plain)) {
-                        var authenticated = AkkaAddressConverter.of(peer);
-                        if (!claimed.equals(authenticated) && !mayForward.test(authenticated)) {
-                            LOG.warn(
-                                    "closing the Akka connection from {}, which sent a"
-                                            + " message with a forged sender; if this continues,"
-                                            + " revoke the node with 'selvedge revoke' on a cloud node",
-                                    authenticated);
-                            throw new SSLException(
-                                    "node "
-                                            + authenticated
-                                            + " sent a message whose sender does not match its certificate");
-                        }
-                    }
-                });
-    }
+  @Override
+  public SSLEngine createServerSSLEngine(String host, int port) {
+    var senders = new ArterySenderParser(maxFrameSize);
+    return TlsContexts.server(
+        tls.get(),
+        system,
+        (peer, plain) -> {
+          for (var claimed : senders.read(plain)) {
+            var authenticated = AkkaAddressConverter.of(peer);
+            if (!claimed.equals(authenticated) && !mayForward.test(authenticated)) {
+              LOG.warn(
+                  "closing the Akka connection from {}, which sent a"
+                      + " message with a forged sender; if this continues,"
+                      + " revoke the node with 'selvedge revoke' on a cloud node",
+                  authenticated);
+              throw new SSLException(
+                  "node "
+                      + authenticated
+                      + " sent a message whose sender does not match its certificate");
+            }
+          }
+        });
+  }
 
-    @Override
-    public SSLEngine createClientSSLEngine(String host, int port) {
-        return TlsContexts.client(tls.get(), system, host, port);
-    }
+  @Override
+  public SSLEngine createClientSSLEngine(String host, int port) {
+    return TlsContexts.client(tls.get(), system, host, port);
+  }
 
-    /** Accepts every session, because the TLS handshake has already verified the peer. */
-    @Override
-    public Option<Throwable> verifyClientSession(String host, SSLSession session) {
-        return Option.empty();
-    }
+  /** Accepts every session, because the TLS handshake has already verified the peer. */
+  @Override
+  public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+    return Option.empty();
+  }
 
-    @Override
-    public Option<Throwable> verifyServerSession(String host, SSLSession session) {
-        return Option.empty();
-    }
+  @Override
+  public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+    return Option.empty();
+  }
 }

@@ -18,39 +18,38 @@ import org.slf4j.LoggerFactory;
  * this node's.
  */
 record CaMismatchDetector(TlsStores stores) {
-    private static final Logger LOG = LoggerFactory.getLogger(CaMismatchDetector.class);
-    private static final int TIMEOUT_MILLIS = 1_000;
+  private static final Logger LOG = LoggerFactory.getLogger(CaMismatchDetector.class);
+  private static final int TIMEOUT_MILLIS = 1_000;
 
-    /**
-     * Attempts a TLS handshake with the node and returns whether its certificate is untrusted.
-     * Returns false if the node does not respond in time.
-     */
-    boolean hasMismatch(InetSocketAddress node) {
-        try (var socket = new Socket()) {
-            socket.connect(node, TIMEOUT_MILLIS);
-            // The timeout starts afterwards, because decrypting the key store is slow.
-            var factory = TlsContexts.of(stores).getSocketFactory();
-            var afterTimeout =
-                    CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-            afterTimeout.execute(() -> close(socket));
-            var host = node.getAddress().getHostAddress();
-            ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
-            return false;
-        } catch (SSLHandshakeException rejected) {
-            return rejected.getCause() instanceof CertificateException;
-        } catch (IOException unreachable) {
-            return false;
-        }
+  /**
+   * Attempts a TLS handshake with the node and returns whether its certificate is untrusted.
+   * Returns false if the node does not respond in time.
+   */
+  boolean hasMismatch(InetSocketAddress node) {
+    try (var socket = new Socket()) {
+      socket.connect(node, TIMEOUT_MILLIS);
+      // The timeout starts afterwards, because decrypting the key store is slow.
+      var factory = TlsContexts.of(stores).getSocketFactory();
+      var afterTimeout = CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      afterTimeout.execute(() -> close(socket));
+      var host = node.getAddress().getHostAddress();
+      ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
+      return false;
+    } catch (SSLHandshakeException rejected) {
+      return rejected.getCause() instanceof CertificateException;
+    } catch (IOException unreachable) {
+      return false;
     }
+  }
 
-    /**
-     * Closes the socket to abort a handshake, which the peer could otherwise prolong indefinitely.
-     */
-    private static void close(Socket socket) {
-        try {
-            socket.close();
-        } catch (IOException closedBefore) {
-            LOG.debug("failed to close the socket", closedBefore);
-        }
+  /**
+   * Closes the socket to abort a handshake, which the peer could otherwise prolong indefinitely.
+   */
+  private static void close(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException closedBefore) {
+      LOG.debug("failed to close the socket", closedBefore);
     }
+  }
 }

@@ -16,33 +16,32 @@ import org.slf4j.LoggerFactory;
  * cannot be read, the last valid context remains in use. Thread-safe.
  */
 public final class ReloadingTlsContext implements Supplier<SSLContext> {
-    private static final Logger LOG = LoggerFactory.getLogger(ReloadingTlsContext.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReloadingTlsContext.class);
 
-    private final TlsStores stores;
-    private FileTime lastModified;
-    private SSLContext context;
+  private final TlsStores stores;
+  private FileTime lastModified;
+  private SSLContext context;
 
-    public ReloadingTlsContext(TlsStores stores) throws IOException {
-        this.stores = stores;
-        this.lastModified = Files.getLastModifiedTime(stores.keyStore());
-        this.context = TlsContexts.of(stores);
+  public ReloadingTlsContext(TlsStores stores) throws IOException {
+    this.stores = stores;
+    this.lastModified = Files.getLastModifiedTime(stores.keyStore());
+    this.context = TlsContexts.of(stores);
+  }
+
+  @Override
+  public synchronized SSLContext get() {
+    try {
+      var latest =
+          Files.getLastModifiedTime(stores.keyStore()); // a renewal writes the key store last
+      if (!latest.equals(lastModified)) {
+        context = TlsContexts.of(stores);
+        lastModified = latest;
+      }
+    } catch (IOException unreadable) {
+      LOG.warn(
+          "failed to reload the TLS stores; continuing with the previous certificate: {}",
+          unreadable.toString());
     }
-
-    @Override
-    public synchronized SSLContext get() {
-        try {
-            var latest =
-                    Files.getLastModifiedTime(
-                            stores.keyStore()); // a renewal writes the key store last
-            if (!latest.equals(lastModified)) {
-                context = TlsContexts.of(stores);
-                lastModified = latest;
-            }
-        } catch (IOException unreadable) {
-            LOG.warn(
-                    "failed to reload the TLS stores; continuing with the previous certificate: {}",
-                    unreadable.toString());
-        }
-        return context;
-    }
+    return context;
+  }
 }

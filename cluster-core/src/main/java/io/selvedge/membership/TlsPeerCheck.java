@@ -13,23 +13,23 @@ import java.util.function.BiPredicate;
  * TLS ports and clients of an actor system get the check from the system's setup. Thread-safe.
  */
 public final class TlsPeerCheck extends Setup {
-    private final BiPredicate<IpAddress, IkeKey> accepts;
+  private final BiPredicate<IpAddress, IkeKey> accepts;
 
-    /**
-     * Creates a check.
-     *
-     * @param accepts tests a certificate's fabric address and key; called for every TLS record, so
-     *     it must be fast
-     */
-    public TlsPeerCheck(BiPredicate<IpAddress, IkeKey> accepts) {
-        this.accepts = accepts;
-    }
+  /**
+   * Creates a check.
+   *
+   * @param accepts tests a certificate's fabric address and key; called for every TLS record, so it
+   *     must be fast
+   */
+  public TlsPeerCheck(BiPredicate<IpAddress, IkeKey> accepts) {
+    this.accepts = accepts;
+  }
 
-    static TlsPeerCheck of(ActorSystem system) {
-        return system.settings().setup().get(TlsPeerCheck.class).orElseThrow();
-    }
+  static TlsPeerCheck of(ActorSystem system) {
+    return system.settings().setup().get(TlsPeerCheck.class).orElseThrow();
+  }
 
-    boolean accepts(IpAddress address, IkeKey key) {
-        return accepts.test(address, key);
-    }
+  boolean accepts(IpAddress address, IkeKey key) {
+    return accepts.test(address, key);
+  }
 }

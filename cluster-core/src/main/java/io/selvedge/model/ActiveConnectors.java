@@ -11,19 +11,19 @@ import java.util.List;
  * @param connectors at most {@value #MAX_CONNECTORS} connectors; the node sends through the first
  */
 public record ActiveConnectors(List<Subject> connectors) implements Payload {
-    public static final int MAX_CONNECTORS = 16;
+  public static final int MAX_CONNECTORS = 16;
 
-    public ActiveConnectors {
-        connectors = List.copyOf(connectors);
-        if (connectors.size() > MAX_CONNECTORS) {
-            throw new IllegalArgumentException(
-                    "a node can have at most %d active connectors, got %d"
-                            .formatted(MAX_CONNECTORS, connectors.size()));
-        }
+  public ActiveConnectors {
+    connectors = List.copyOf(connectors);
+    if (connectors.size() > MAX_CONNECTORS) {
+      throw new IllegalArgumentException(
+          "a node can have at most %d active connectors, got %d"
+              .formatted(MAX_CONNECTORS, connectors.size()));
     }
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.ACTIVE_CONNECTORS;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.ACTIVE_CONNECTORS;
+  }
 }

@@ -33,176 +33,171 @@ import org.jspecify.annotations.Nullable;
  *     of a prefix that overlaps an address range of this cluster.
  */
 public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr> aliases) {
-    /** The field of a Cluster object that permits translation. */
-    public static final String FIELD = "spec.translateCIDRs";
+  /** The field of a Cluster object that permits translation. */
+  public static final String FIELD = "spec.translateCIDRs";
 
-    /** The limit on the aliases of a cluster, each of which needs rules on its connectors. */
-    public static final int MAX_ALIASES = 64;
+  /** The limit on the aliases of a cluster, each of which needs rules on its connectors. */
+  public static final int MAX_ALIASES = 64;
 
-    public static final AddressTranslation NONE =
-            new AddressTranslation(new TreeMap<>(), new TreeMap<>());
+  public static final AddressTranslation NONE =
+      new AddressTranslation(new TreeMap<>(), new TreeMap<>());
 
-    public AddressTranslation {
-        if (own.size() > ClusterSetAdmission.MAX_POD_CIDRS || aliases.size() > MAX_ALIASES) {
-            throw new IllegalArgumentException(
-                    "a cluster can have at most %d translated pod CIDRs and %d aliases"
-                            .formatted(ClusterSetAdmission.MAX_POD_CIDRS, MAX_ALIASES));
-        }
-        own = Immutable.sortedMap(own);
-        aliases = Immutable.sortedMap(aliases);
-        var locals = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
-        var exposed = new TreeSet<>(locals);
-        for (var pair : pairs(own, aliases)) {
-            if (pair.local().isV6() != pair.exposed().isV6()
-                    || pair.local().length() != pair.exposed().length()
-                    || pair.local().equals(pair.exposed())) {
-                throw new IllegalArgumentException(
-                        "%s cannot be translated to %s; it needs another prefix of the same IP family and length"
-                                .formatted(pair.local(), pair.exposed()));
-            }
-            addDisjoint(locals, pair.local());
-            addDisjoint(exposed, pair.exposed());
-        }
+  public AddressTranslation {
+    if (own.size() > ClusterSetAdmission.MAX_POD_CIDRS || aliases.size() > MAX_ALIASES) {
+      throw new IllegalArgumentException(
+          "a cluster can have at most %d translated pod CIDRs and %d aliases"
+              .formatted(ClusterSetAdmission.MAX_POD_CIDRS, MAX_ALIASES));
     }
-
-    private static void addDisjoint(NavigableSet<Cidr> used, Cidr prefix) {
-        var other = prefix.overlapIn(used);
-        if (other != null) {
-            throw new IllegalArgumentException(
-                    "the translated prefix %s overlaps %s".formatted(prefix, other));
-        }
-        used.add(prefix);
+    own = Immutable.sortedMap(own);
+    aliases = Immutable.sortedMap(aliases);
+    var locals = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
+    var exposed = new TreeSet<>(locals);
+    for (var pair : pairs(own, aliases)) {
+      if (pair.local().isV6() != pair.exposed().isV6()
+          || pair.local().length() != pair.exposed().length()
+          || pair.local().equals(pair.exposed())) {
+        throw new IllegalArgumentException(
+            "%s cannot be translated to %s; it needs another prefix of the same IP family and length"
+                .formatted(pair.local(), pair.exposed()));
+      }
+      addDisjoint(locals, pair.local());
+      addDisjoint(exposed, pair.exposed());
     }
+  }
 
-    /** The two forms of a translated prefix. */
-    public record PrefixPair(Cidr local, Cidr exposed) {}
-
-    /** Returns whether any address has two different forms. */
-    public boolean translates() {
-        return !own.isEmpty() || !aliases.isEmpty();
+  private static void addDisjoint(NavigableSet<Cidr> used, Cidr prefix) {
+    var other = prefix.overlapIn(used);
+    if (other != null) {
+      throw new IllegalArgumentException(
+          "the translated prefix %s overlaps %s".formatted(prefix, other));
     }
+    used.add(prefix);
+  }
 
-    /** Returns the pairs of {@link #own}, followed by those of {@link #aliases}. */
-    public List<PrefixPair> pairs() {
-        return pairs(own, aliases);
-    }
+  /** The two forms of a translated prefix. */
+  public record PrefixPair(Cidr local, Cidr exposed) {}
 
-    private static List<PrefixPair> pairs(
-            SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr> aliases) {
-        var pairs = new ArrayList<PrefixPair>();
-        own.forEach((local, exposed) -> pairs.add(new PrefixPair(local, exposed)));
-        aliases.forEach((local, exposed) -> pairs.add(new PrefixPair(local, exposed)));
-        return pairs;
-    }
+  /** Returns whether any address has two different forms. */
+  public boolean translates() {
+    return !own.isEmpty() || !aliases.isEmpty();
+  }
 
-    public IpAddress toLocal(IpAddress exposed) {
-        for (var pair : pairs()) {
-            if (pair.exposed().contains(exposed)) {
-                return withPrefix(exposed, pair.local());
-            }
-        }
-        return exposed;
-    }
+  /** Returns the pairs of {@link #own}, followed by those of {@link #aliases}. */
+  public List<PrefixPair> pairs() {
+    return pairs(own, aliases);
+  }
 
-    /** Returns the local form of prefixes. A prefix that is translated only in part is split. */
-    public SortedSet<Cidr> toLocal(Collection<Cidr> exposed) {
-        return convert(exposed, pairs().stream().map(PrefixPair::exposed).toList(), this::toLocal);
-    }
+  private static List<PrefixPair> pairs(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr> aliases) {
+    var pairs = new ArrayList<PrefixPair>();
+    own.forEach((local, exposed) -> pairs.add(new PrefixPair(local, exposed)));
+    aliases.forEach((local, exposed) -> pairs.add(new PrefixPair(local, exposed)));
+    return pairs;
+  }
 
-    /** Returns a Service with the local form of its endpoints' addresses. */
-    public ServiceSpec toLocal(ServiceSpec exposed) {
-        return convert(exposed, this::toLocal);
+  public IpAddress toLocal(IpAddress exposed) {
+    for (var pair : pairs()) {
+      if (pair.exposed().contains(exposed)) {
+        return withPrefix(exposed, pair.local());
+      }
     }
+    return exposed;
+  }
 
-    public IpAddress toExposed(IpAddress local) {
-        for (var pair : pairs()) {
-            if (pair.local().contains(local)) {
-                return withPrefix(local, pair.exposed());
-            }
-        }
-        return local;
-    }
+  /** Returns the local form of prefixes. A prefix that is translated only in part is split. */
+  public SortedSet<Cidr> toLocal(Collection<Cidr> exposed) {
+    return convert(exposed, pairs().stream().map(PrefixPair::exposed).toList(), this::toLocal);
+  }
 
-    /** Returns the exposed form of prefixes. A prefix that is translated only in part is split. */
-    public SortedSet<Cidr> toExposed(Collection<Cidr> local) {
-        return convert(local, pairs().stream().map(PrefixPair::local).toList(), this::toExposed);
-    }
+  /** Returns a Service with the local form of its endpoints' addresses. */
+  public ServiceSpec toLocal(ServiceSpec exposed) {
+    return convert(exposed, this::toLocal);
+  }
 
-    /** Returns a Service with the exposed form of its endpoints' addresses. */
-    public ServiceSpec toExposed(ServiceSpec local) {
-        return convert(local, this::toExposed);
+  public IpAddress toExposed(IpAddress local) {
+    for (var pair : pairs()) {
+      if (pair.local().contains(local)) {
+        return withPrefix(local, pair.exposed());
+      }
     }
+    return local;
+  }
 
-    /** Returns whether any address of a prefix in the local form has another exposed form. */
-    public boolean translatesLocal(Cidr local) {
-        return pairs().stream().anyMatch(pair -> pair.local().overlaps(local));
-    }
+  /** Returns the exposed form of prefixes. A prefix that is translated only in part is split. */
+  public SortedSet<Cidr> toExposed(Collection<Cidr> local) {
+    return convert(local, pairs().stream().map(PrefixPair::local).toList(), this::toExposed);
+  }
 
-    /** Returns whether a prefix in the exposed form is entirely within one that has an alias. */
-    public boolean hasAlias(Cidr exposed) {
-        return exposed.isWithin(aliases.values());
-    }
+  /** Returns a Service with the exposed form of its endpoints' addresses. */
+  public ServiceSpec toExposed(ServiceSpec local) {
+    return convert(local, this::toExposed);
+  }
 
-    /**
-     * Returns the pair because of which an address of a pod CIDR would have two meanings in this
-     * cluster, or null if there is none.
-     *
-     * @param exposed the pod CIDR in the exposed form
-     * @param remote whether it belongs to another cluster
-     */
-    public @Nullable PrefixPair conflictWith(Cidr exposed, boolean remote) {
-        if (exposed.isWithin((remote ? aliases : own).values())) {
-            return null;
-        }
-        return pairs().stream()
-                .filter(pair -> pair.exposed().overlaps(exposed) || pair.local().overlaps(exposed))
-                .findFirst()
-                .orElse(null);
-    }
+  /** Returns whether any address of a prefix in the local form has another exposed form. */
+  public boolean translatesLocal(Cidr local) {
+    return pairs().stream().anyMatch(pair -> pair.local().overlaps(local));
+  }
 
-    private ServiceSpec convert(ServiceSpec service, UnaryOperator<IpAddress> convert) {
-        if (!translates()) {
-            return service;
-        }
-        var pods = new ArrayList<ServiceSpec.Pod>();
-        for (var pod : service.pods()) {
-            var address = pod.address();
-            pods.add(
-                    address == null
-                            ? pod
-                            : new ServiceSpec.Pod(
-                                    pod.node(),
-                                    pod.name(),
-                                    convert.apply(address),
-                                    pod.attributes()));
-        }
-        return service.withPods(pods);
-    }
+  /** Returns whether a prefix in the exposed form is entirely within one that has an alias. */
+  public boolean hasAlias(Cidr exposed) {
+    return exposed.isWithin(aliases.values());
+  }
 
-    private static SortedSet<Cidr> convert(
-            Collection<Cidr> prefixes, List<Cidr> translated, UnaryOperator<IpAddress> convert) {
-        var converted = new TreeSet<Cidr>();
-        var pending = new ArrayList<>(prefixes);
-        while (!pending.isEmpty()) {
-            var prefix = pending.removeLast();
-            if (translated.stream()
-                    .anyMatch(each -> prefix.contains(each) && !prefix.equals(each))) {
-                pending.add(prefix.block(prefix.length() + 1, 0));
-                pending.add(prefix.block(prefix.length() + 1, 1));
-            } else {
-                converted.add(new Cidr(convert.apply(prefix.base()), prefix.length()));
-            }
-        }
-        return converted;
+  /**
+   * Returns the pair because of which an address of a pod CIDR would have two meanings in this
+   * cluster, or null if there is none.
+   *
+   * @param exposed the pod CIDR in the exposed form
+   * @param remote whether it belongs to another cluster
+   */
+  public @Nullable PrefixPair conflictWith(Cidr exposed, boolean remote) {
+    if (exposed.isWithin((remote ? aliases : own).values())) {
+      return null;
     }
+    return pairs().stream()
+        .filter(pair -> pair.exposed().overlaps(exposed) || pair.local().overlaps(exposed))
+        .findFirst()
+        .orElse(null);
+  }
 
-    private static IpAddress withPrefix(IpAddress address, Cidr prefix) {
-        byte[] bytes = address.bytes().toArray();
-        byte[] network = prefix.base().bytes().toArray();
-        for (int i = 0; i < bytes.length; i++) {
-            int hostMask = 0xff >> Math.clamp(prefix.length() - i * 8L, 0, 8);
-            bytes[i] = (byte) (network[i] | (bytes[i] & hostMask));
-        }
-        return IpAddress.of(bytes);
+  private ServiceSpec convert(ServiceSpec service, UnaryOperator<IpAddress> convert) {
+    if (!translates()) {
+      return service;
     }
+    var pods = new ArrayList<ServiceSpec.Pod>();
+    for (var pod : service.pods()) {
+      var address = pod.address();
+      pods.add(
+          address == null
+              ? pod
+              : new ServiceSpec.Pod(
+                  pod.node(), pod.name(), convert.apply(address), pod.attributes()));
+    }
+    return service.withPods(pods);
+  }
+
+  private static SortedSet<Cidr> convert(
+      Collection<Cidr> prefixes, List<Cidr> translated, UnaryOperator<IpAddress> convert) {
+    var converted = new TreeSet<Cidr>();
+    var pending = new ArrayList<>(prefixes);
+    while (!pending.isEmpty()) {
+      var prefix = pending.removeLast();
+      if (translated.stream().anyMatch(each -> prefix.contains(each) && !prefix.equals(each))) {
+        pending.add(prefix.block(prefix.length() + 1, 0));
+        pending.add(prefix.block(prefix.length() + 1, 1));
+      } else {
+        converted.add(new Cidr(convert.apply(prefix.base()), prefix.length()));
+      }
+    }
+    return converted;
+  }
+
+  private static IpAddress withPrefix(IpAddress address, Cidr prefix) {
+    byte[] bytes = address.bytes().toArray();
+    byte[] network = prefix.base().bytes().toArray();
+    for (int i = 0; i < bytes.length; i++) {
+      int hostMask = 0xff >> Math.clamp(prefix.length() - i * 8L, 0, 8);
+      bytes[i] = (byte) (network[i] | (bytes[i] & hostMask));
+    }
+    return IpAddress.of(bytes);
+  }
 }

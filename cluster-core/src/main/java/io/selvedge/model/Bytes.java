@@ -12,80 +12,80 @@ import java.util.List;
 
 /** An immutable byte string, ordered lexicographically by unsigned byte value. */
 public final class Bytes implements Comparable<Bytes> {
-    public static final Bytes EMPTY = new Bytes(new byte[0]);
+  public static final Bytes EMPTY = new Bytes(new byte[0]);
 
-    private static final VarHandle LONGS =
-            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    private final byte[] value;
+  private final byte[] value;
 
-    private Bytes(byte[] value) {
-        this.value = value;
+  private Bytes(byte[] value) {
+    this.value = value;
+  }
+
+  public static Bytes of(byte[] value) {
+    return value.length == 0 ? EMPTY : new Bytes(value.clone());
+  }
+
+  public static Bytes ofHex(String hex) {
+    return new Bytes(HexFormat.of().parseHex(hex));
+  }
+
+  /** Encodes each number as eight big-endian bytes and concatenates them. */
+  public static Bytes ofLongs(long... numbers) {
+    var bytes = ByteBuffer.allocate(Long.BYTES * numbers.length);
+    for (long number : numbers) {
+      bytes.putLong(number);
     }
+    return numbers.length == 0 ? EMPTY : new Bytes(bytes.array());
+  }
 
-    public static Bytes of(byte[] value) {
-        return value.length == 0 ? EMPTY : new Bytes(value.clone());
-    }
+  /** Returns the bytes of all parts, in order. */
+  public static Bytes concat(List<Bytes> parts) {
+    var bytes = ByteBuffer.allocate(parts.stream().mapToInt(Bytes::size).sum());
+    parts.forEach(part -> bytes.put(part.value));
+    return bytes.capacity() == 0 ? EMPTY : new Bytes(bytes.array());
+  }
 
-    public static Bytes ofHex(String hex) {
-        return new Bytes(HexFormat.of().parseHex(hex));
-    }
+  /** Reads the big-endian {@code long} that starts at byte offset {@code index}. */
+  public long longAt(int index) {
+    return (long) LONGS.get(value, index);
+  }
 
-    /** Encodes each number as eight big-endian bytes and concatenates them. */
-    public static Bytes ofLongs(long... numbers) {
-        var bytes = ByteBuffer.allocate(Long.BYTES * numbers.length);
-        for (long number : numbers) {
-            bytes.putLong(number);
-        }
-        return numbers.length == 0 ? EMPTY : new Bytes(bytes.array());
-    }
+  /** Appends the bytes to a buffer, which must have room for them. */
+  public void writeTo(ByteBuffer buffer) {
+    buffer.put(value);
+  }
 
-    /** Returns the bytes of all parts, in order. */
-    public static Bytes concat(List<Bytes> parts) {
-        var bytes = ByteBuffer.allocate(parts.stream().mapToInt(Bytes::size).sum());
-        parts.forEach(part -> bytes.put(part.value));
-        return bytes.capacity() == 0 ? EMPTY : new Bytes(bytes.array());
-    }
+  public byte[] toArray() {
+    return value.clone();
+  }
 
-    /** Reads the big-endian {@code long} that starts at byte offset {@code index}. */
-    public long longAt(int index) {
-        return (long) LONGS.get(value, index);
-    }
+  public int size() {
+    return value.length;
+  }
 
-    /** Appends the bytes to a buffer, which must have room for them. */
-    public void writeTo(ByteBuffer buffer) {
-        buffer.put(value);
-    }
+  public String hex() {
+    return HexFormat.of().formatHex(value);
+  }
 
-    public byte[] toArray() {
-        return value.clone();
-    }
+  @Override
+  public int compareTo(Bytes other) {
+    return Arrays.compareUnsigned(value, other.value);
+  }
 
-    public int size() {
-        return value.length;
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Bytes that && Arrays.equals(value, that.value);
+  }
 
-    public String hex() {
-        return HexFormat.of().formatHex(value);
-    }
+  @Override
+  public int hashCode() {
+    return Arrays.hashCode(value);
+  }
 
-    @Override
-    public int compareTo(Bytes other) {
-        return Arrays.compareUnsigned(value, other.value);
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof Bytes that && Arrays.equals(value, that.value);
-    }
-
-    @Override
-    public int hashCode() {
-        return Arrays.hashCode(value);
-    }
-
-    @Override
-    public String toString() {
-        return hex();
-    }
+  @Override
+  public String toString() {
+    return hex();
+  }
 }

@@ -19,59 +19,59 @@ import java.util.TreeSet;
  * @param apiServers the TCP port of each Kubernetes API server, by address
  */
 public record CloudNetwork(
-        Cni cni,
-        SortedSet<Cidr> pods,
-        SortedMap<IpAddress, IpAddress> hosts,
-        SortedMap<IpAddress, Integer> apiServers) {
+    Cni cni,
+    SortedSet<Cidr> pods,
+    SortedMap<IpAddress, IpAddress> hosts,
+    SortedMap<IpAddress, Integer> apiServers) {
 
-    /**
-     * The TCP port at a connector's gateway address that the connector forwards to the {@link
-     * #apiServers}, because edges usually have no route to them.
-     */
-    public static final int API_RELAY_PORT = 7950;
+  /**
+   * The TCP port at a connector's gateway address that the connector forwards to the {@link
+   * #apiServers}, because edges usually have no route to them.
+   */
+  public static final int API_RELAY_PORT = 7950;
 
-    /** The network of a cloud that consists only of connectors. */
-    public static final CloudNetwork NONE =
-            new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
+  /** The network of a cloud that consists only of connectors. */
+  public static final CloudNetwork NONE =
+      new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
 
-    public CloudNetwork {
-        pods = Immutable.sortedSet(pods);
-        hosts = Immutable.sortedMap(hosts);
-        apiServers = Immutable.sortedMap(apiServers);
+  public CloudNetwork {
+    pods = Immutable.sortedSet(pods);
+    hosts = Immutable.sortedMap(hosts);
+    apiServers = Immutable.sortedMap(apiServers);
+  }
+
+  /** The CNI plugin that provides the pod network in the cloud. */
+  public enum Cni {
+    SELVEDGE,
+    FLANNEL,
+    CALICO;
+
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
     }
+  }
 
-    /** The CNI plugin that provides the pod network in the cloud. */
-    public enum Cni {
-        SELVEDGE,
-        FLANNEL,
-        CALICO;
+  /**
+   * Returns whether a CNI plugin other than Selvedge attaches the node's pods and routes their
+   * traffic within the cloud.
+   */
+  public boolean usesForeignCni(Payload.NodeGrant node) {
+    return cni != Cni.SELVEDGE && !node.isEdge();
+  }
 
-        @Override
-        public String toString() {
-            return EnumNames.lower(this);
-        }
+  /**
+   * Returns the addresses to probe in order to test whether a node's pods are reachable, one per IP
+   * family.
+   */
+  public List<IpAddress> probeAddresses(Payload.NodeGrant node) {
+    var byFamily = new TreeMap<Boolean, IpAddress>();
+    for (var cidr : node.podCidrs()) {
+      var probe = usesForeignCni(node) ? cidr.gateway() : cidr.probeAddress();
+      if (probe != null) {
+        byFamily.putIfAbsent(probe.isV6(), probe);
+      }
     }
-
-    /**
-     * Returns whether a CNI plugin other than Selvedge attaches the node's pods and routes their
-     * traffic within the cloud.
-     */
-    public boolean usesForeignCni(Payload.NodeGrant node) {
-        return cni != Cni.SELVEDGE && !node.isEdge();
-    }
-
-    /**
-     * Returns the addresses to probe in order to test whether a node's pods are reachable, one per
-     * IP family.
-     */
-    public List<IpAddress> probeAddresses(Payload.NodeGrant node) {
-        var byFamily = new TreeMap<Boolean, IpAddress>();
-        for (var cidr : node.podCidrs()) {
-            var probe = usesForeignCni(node) ? cidr.gateway() : cidr.probeAddress();
-            if (probe != null) {
-                byFamily.putIfAbsent(probe.isV6(), probe);
-            }
-        }
-        return List.copyOf(byFamily.values());
-    }
+    return List.copyOf(byFamily.values());
+  }
 }

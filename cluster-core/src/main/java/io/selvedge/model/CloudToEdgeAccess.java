@@ -14,16 +14,16 @@ import java.util.TreeSet;
  */
 public record CloudToEdgeAccess(boolean denied, SortedSet<IpAddress> addresses) {
 
-    /**
-     * The Node label that blocks cloud access when set to {@code "false"}. Kubelets are not allowed
-     * to modify labels in this domain.
-     */
-    public static final String LABEL = "selvedge.node-restriction.kubernetes.io/cloud-access";
+  /**
+   * The Node label that blocks cloud access when set to {@code "false"}. Kubelets are not allowed
+   * to modify labels in this domain.
+   */
+  public static final String LABEL = "selvedge.node-restriction.kubernetes.io/cloud-access";
 
-    /** The default: the cloud can reach the node's pod addresses, but not its host addresses. */
-    public static final CloudToEdgeAccess PODS_ONLY = new CloudToEdgeAccess(false, new TreeSet<>());
+  /** The default: the cloud can reach the node's pod addresses, but not its host addresses. */
+  public static final CloudToEdgeAccess PODS_ONLY = new CloudToEdgeAccess(false, new TreeSet<>());
 
-    public CloudToEdgeAccess {
-        addresses = Immutable.sortedSet(addresses);
-    }
+  public CloudToEdgeAccess {
+    addresses = Immutable.sortedSet(addresses);
+  }
 }

@@ -26,84 +26,84 @@ import org.jspecify.annotations.Nullable;
  *     derived from the other components and from the clusters that have joined.
  */
 public record ClusterSetIntent(
-        String zone,
-        String region,
-        SortedSet<Cidr> nodeCidrs,
-        SortedSet<Cidr> remoteCidrs,
-        SortedSet<Cidr> translationPool,
-        SortedMap<String, DeclaredMemberCluster> clusters,
-        SortedMap<String, SortedSet<String>> communities,
-        SortedSet<String> deletedNodes,
-        SortedMap<String, Payload> records) {
+    String zone,
+    String region,
+    SortedSet<Cidr> nodeCidrs,
+    SortedSet<Cidr> remoteCidrs,
+    SortedSet<Cidr> translationPool,
+    SortedMap<String, DeclaredMemberCluster> clusters,
+    SortedMap<String, SortedSet<String>> communities,
+    SortedSet<String> deletedNodes,
+    SortedMap<String, Payload> records) {
 
-    public static final ClusterSetIntent NONE =
-            new ClusterSetIntent(
-                    "",
-                    "",
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeSet<>(),
-                    new TreeMap<>());
+  public static final ClusterSetIntent NONE =
+      new ClusterSetIntent(
+          "",
+          "",
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeSet<>(),
+          new TreeMap<>());
 
-    /**
-     * The longest name of a shared Community. A member prefixes the name with the host's name, and
-     * the result must fit in a persistence ID of 255 characters.
-     */
-    public static final int MAX_COMMUNITY_NAME = 180;
+  /**
+   * The longest name of a shared Community. A member prefixes the name with the host's name, and
+   * the result must fit in a persistence ID of 255 characters.
+   */
+  public static final int MAX_COMMUNITY_NAME = 180;
 
-    public ClusterSetIntent {
-        nodeCidrs = Immutable.sortedSet(nodeCidrs);
-        remoteCidrs = Immutable.sortedSet(remoteCidrs);
-        translationPool = Immutable.sortedSet(translationPool);
-        clusters = Immutable.sortedMap(clusters);
-        communities = PersistentSortedMap.copyOf(communities);
-        deletedNodes = Immutable.sortedSet(deletedNodes);
-        records = Immutable.sortedMap(records);
+  public ClusterSetIntent {
+    nodeCidrs = Immutable.sortedSet(nodeCidrs);
+    remoteCidrs = Immutable.sortedSet(remoteCidrs);
+    translationPool = Immutable.sortedSet(translationPool);
+    clusters = Immutable.sortedMap(clusters);
+    communities = PersistentSortedMap.copyOf(communities);
+    deletedNodes = Immutable.sortedSet(deletedNodes);
+    records = Immutable.sortedMap(records);
+  }
+
+  /**
+   * The limits that a Cluster object sets.
+   *
+   * @param cidrs the prefixes in which the cluster's pods must be; if empty, the cluster is limited
+   *     to the pod CIDRs with which it joined
+   * @param exportNamespaces see {@link ClusterSetAdmission#exportNamespaces}
+   * @param translateCidrs whether overlapping prefixes are translated when the cluster joins
+   */
+  public record DeclaredMemberCluster(
+      SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces, boolean translateCidrs) {
+    public DeclaredMemberCluster {
+      cidrs = Immutable.sortedSet(cidrs);
+      exportNamespaces = Immutable.sortedSet(exportNamespaces);
     }
+  }
 
-    /**
-     * The limits that a Cluster object sets.
-     *
-     * @param cidrs the prefixes in which the cluster's pods must be; if empty, the cluster is
-     *     limited to the pod CIDRs with which it joined
-     * @param exportNamespaces see {@link ClusterSetAdmission#exportNamespaces}
-     * @param translateCidrs whether overlapping prefixes are translated when the cluster joins
-     */
-    public record DeclaredMemberCluster(
-            SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces, boolean translateCidrs) {
-        public DeclaredMemberCluster {
-            cidrs = Immutable.sortedSet(cidrs);
-            exportNamespaces = Immutable.sortedSet(exportNamespaces);
-        }
-    }
+  /** Returns a copy with the members of one Community set, or removed if they are null. */
+  public ClusterSetIntent withCommunity(String name, @Nullable SortedSet<String> members) {
+    return new ClusterSetIntent(
+        zone,
+        region,
+        nodeCidrs,
+        remoteCidrs,
+        translationPool,
+        clusters,
+        PersistentSortedMap.copyOf(communities).with(name, members),
+        deletedNodes,
+        records);
+  }
 
-    /** Returns a copy with the members of one Community set, or removed if they are null. */
-    public ClusterSetIntent withCommunity(String name, @Nullable SortedSet<String> members) {
-        return new ClusterSetIntent(
-                zone,
-                region,
-                nodeCidrs,
-                remoteCidrs,
-                translationPool,
-                clusters,
-                PersistentSortedMap.copyOf(communities).with(name, members),
-                deletedNodes,
-                records);
-    }
-
-    public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {
-        return new ClusterSetIntent(
-                zone,
-                region,
-                nodeCidrs,
-                remoteCidrs,
-                translationPool,
-                clusters,
-                communities,
-                deletedNodes,
-                desired);
-    }
+  public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {
+    return new ClusterSetIntent(
+        zone,
+        region,
+        nodeCidrs,
+        remoteCidrs,
+        translationPool,
+        clusters,
+        communities,
+        deletedNodes,
+        desired);
+  }
 }

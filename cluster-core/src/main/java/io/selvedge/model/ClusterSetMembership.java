@@ -20,22 +20,22 @@ import java.util.SortedSet;
  * @param generation the number of times that this cluster has joined a host
  */
 public record ClusterSetMembership(
-        String host,
-        RecordPublicKey hostRoot,
-        boolean active,
-        SortedSet<Cidr> retainedCidrs,
-        SortedSet<Cidr> allowedCidrs,
-        SortedSet<Cidr> nodeCidrs,
-        int generation)
-        implements Payload {
-    public ClusterSetMembership {
-        retainedCidrs = Immutable.sortedSet(retainedCidrs);
-        allowedCidrs = Immutable.sortedSet(allowedCidrs);
-        nodeCidrs = Immutable.sortedSet(nodeCidrs);
-    }
+    String host,
+    RecordPublicKey hostRoot,
+    boolean active,
+    SortedSet<Cidr> retainedCidrs,
+    SortedSet<Cidr> allowedCidrs,
+    SortedSet<Cidr> nodeCidrs,
+    int generation)
+    implements Payload {
+  public ClusterSetMembership {
+    retainedCidrs = Immutable.sortedSet(retainedCidrs);
+    allowedCidrs = Immutable.sortedSet(allowedCidrs);
+    nodeCidrs = Immutable.sortedSet(nodeCidrs);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.CLUSTER_MEMBERSHIP;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.CLUSTER_MEMBERSHIP;
+  }
 }

@@ -12,5 +12,5 @@ package io.selvedge.model;
  *     its own port
  */
 public record ConnectorPorts(int udp, int tcp, boolean workers) {
-    public static final ConnectorPorts DEFAULT = new ConnectorPorts(0, 0, false);
+  public static final ConnectorPorts DEFAULT = new ConnectorPorts(0, 0, false);
 }

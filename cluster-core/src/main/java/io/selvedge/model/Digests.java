@@ -9,24 +9,24 @@ import java.util.HexFormat;
 
 /** Computes SHA-256 hashes. */
 public final class Digests {
-    private Digests() {}
+  private Digests() {}
 
-    /** Returns a new SHA-256 digest, which is not thread-safe. */
-    public static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError(impossible);
-        }
+  /** Returns a new SHA-256 digest, which is not thread-safe. */
+  public static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new AssertionError(impossible);
     }
+  }
 
-    /** Returns the SHA-256 hash of the text's UTF-8 encoding, as 64 hexadecimal digits. */
-    public static String sha256Hex(String text) {
-        return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
-    }
+  /** Returns the SHA-256 hash of the text's UTF-8 encoding, as 64 hexadecimal digits. */
+  public static String sha256Hex(String text) {
+    return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
+  }
 
-    /** Returns the first 16 digits of {@link #sha256Hex}, for use in names and identifiers. */
-    public static String shortHex(String text) {
-        return sha256Hex(text).substring(0, 16);
-    }
+  /** Returns the first 16 digits of {@link #sha256Hex}, for use in names and identifiers. */
+  public static String shortHex(String text) {
+    return sha256Hex(text).substring(0, 16);
+  }
 }

@@ -18,40 +18,39 @@ import org.jspecify.annotations.Nullable;
  * @param mapping the edge's NAT mapping, or null if it is not known
  */
 public record ExportedEdge(
-        String name,
-        @Nullable IkeKey ikeKey,
-        List<IpAddress> publicAddresses,
-        int publicPort,
-        @Nullable NatMapping mapping)
-        implements Payload {
+    String name,
+    @Nullable IkeKey ikeKey,
+    List<IpAddress> publicAddresses,
+    int publicPort,
+    @Nullable NatMapping mapping)
+    implements Payload {
 
-    private static final int MAX_IKE_KEY_BYTES = 1_024;
+  private static final int MAX_IKE_KEY_BYTES = 1_024;
 
-    public ExportedEdge {
-        if (publicAddresses.size() > Payload.Endpoint.MAX_ADDRESSES) {
-            throw new IllegalArgumentException(
-                    "an edge can have at most %d public addresses"
-                            .formatted(Payload.Endpoint.MAX_ADDRESSES));
-        }
-        if (ikeKey != null && ikeKey.spki().size() > MAX_IKE_KEY_BYTES) {
-            throw new IllegalArgumentException(
-                    "an IKE key can have at most %d bytes".formatted(MAX_IKE_KEY_BYTES));
-        }
-        publicAddresses = List.copyOf(publicAddresses);
+  public ExportedEdge {
+    if (publicAddresses.size() > Payload.Endpoint.MAX_ADDRESSES) {
+      throw new IllegalArgumentException(
+          "an edge can have at most %d public addresses".formatted(Payload.Endpoint.MAX_ADDRESSES));
     }
-
-    /** Returns the subject of the record that describes an edge of a cluster. */
-    public static Subject subject(String cluster, String name) {
-        return new Subject(cluster, "edge:" + Digests.shortHex(name));
+    if (ikeKey != null && ikeKey.spki().size() > MAX_IKE_KEY_BYTES) {
+      throw new IllegalArgumentException(
+          "an IKE key can have at most %d bytes".formatted(MAX_IKE_KEY_BYTES));
     }
+    publicAddresses = List.copyOf(publicAddresses);
+  }
 
-    /** Returns the record that replaces this record once the edge accepts no direct tunnels. */
-    public ExportedEdge withdrawn() {
-        return new ExportedEdge(name, null, List.of(), 0, null);
-    }
+  /** Returns the subject of the record that describes an edge of a cluster. */
+  public static Subject subject(String cluster, String name) {
+    return new Subject(cluster, "edge:" + Digests.shortHex(name));
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.EXPORTED_EDGE;
-    }
+  /** Returns the record that replaces this record once the edge accepts no direct tunnels. */
+  public ExportedEdge withdrawn() {
+    return new ExportedEdge(name, null, List.of(), 0, null);
+  }
+
+  @Override
+  public RecordType type() {
+    return RecordType.EXPORTED_EDGE;
+  }
 }

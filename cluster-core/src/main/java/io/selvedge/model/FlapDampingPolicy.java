@@ -13,13 +13,13 @@ package io.selvedge.model;
  * @param stablePeriod the time in use from which a failure is treated as isolated
  */
 public record FlapDampingPolicy(long min, long max, long stablePeriod) {
-    /**
-     * Returns the hold-down time after a failure.
-     *
-     * @param previous the hold-down time before this failure, or 0 if there was none
-     * @param uptime the time between the last recovery and this failure
-     */
-    public long afterFailure(long previous, long uptime) {
-        return previous == 0 || uptime >= stablePeriod ? min : Backoff.delayAfter(previous, 1, max);
-    }
+  /**
+   * Returns the hold-down time after a failure.
+   *
+   * @param previous the hold-down time before this failure, or 0 if there was none
+   * @param uptime the time between the last recovery and this failure
+   */
+  public long afterFailure(long previous, long uptime) {
+    return previous == 0 || uptime >= stablePeriod ? min : Backoff.delayAfter(previous, 1, max);
+  }
 }

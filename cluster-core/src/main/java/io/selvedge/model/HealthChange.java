@@ -11,30 +11,30 @@ package io.selvedge.model;
  */
 public record HealthChange(Level level, long ageMillis, String cause) {
 
-    public static final long MAX_AGE_MILLIS = 3_600_000;
+  public static final long MAX_AGE_MILLIS = 3_600_000;
 
-    public static final int MAX_CAUSE_LENGTH = 230;
+  public static final int MAX_CAUSE_LENGTH = 230;
 
-    /** The health values that {@code selvedge doctor} shows. */
-    public enum Level {
-        DOWN,
-        DEGRADED,
-        UNKNOWN,
-        HEALTHY;
+  /** The health values that {@code selvedge doctor} shows. */
+  public enum Level {
+    DOWN,
+    DEGRADED,
+    UNKNOWN,
+    HEALTHY;
 
-        @Override
-        public String toString() {
-            return EnumNames.lower(this);
-        }
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
     }
+  }
 
-    public HealthChange {
-        ageMillis = Math.clamp(ageMillis, 0, MAX_AGE_MILLIS);
-        cause = TextTruncator.toLine(cause, MAX_CAUSE_LENGTH);
-    }
+  public HealthChange {
+    ageMillis = Math.clamp(ageMillis, 0, MAX_AGE_MILLIS);
+    cause = TextTruncator.toLine(cause, MAX_CAUSE_LENGTH);
+  }
 
-    /** Returns the change as a repetition of the current health. */
-    public HealthChange repeated() {
-        return new HealthChange(level, 0, level == Level.HEALTHY ? "no problem is known" : cause);
-    }
+  /** Returns the change as a repetition of the current health. */
+  public HealthChange repeated() {
+    return new HealthChange(level, 0, level == Level.HEALTHY ? "no problem is known" : cause);
+  }
 }

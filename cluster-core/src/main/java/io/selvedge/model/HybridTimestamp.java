@@ -10,42 +10,39 @@ import java.util.Comparator;
  * nodes.
  */
 public record HybridTimestamp(long millis, int count) implements Comparable<HybridTimestamp> {
-    /** The earliest possible timestamp. */
-    public static final HybridTimestamp ZERO = new HybridTimestamp(0, 0);
+  /** The earliest possible timestamp. */
+  public static final HybridTimestamp ZERO = new HybridTimestamp(0, 0);
 
-    private static final Comparator<HybridTimestamp> ORDER =
-            Comparator.comparingLong(HybridTimestamp::millis)
-                    .thenComparingInt(HybridTimestamp::count);
+  private static final Comparator<HybridTimestamp> ORDER =
+      Comparator.comparingLong(HybridTimestamp::millis).thenComparingInt(HybridTimestamp::count);
 
-    public HybridTimestamp {
-        if (millis < 0 || count < 0) {
-            throw new IllegalArgumentException(
-                    "a hybrid logical clock timestamp must not be negative");
-        }
+  public HybridTimestamp {
+    if (millis < 0 || count < 0) {
+      throw new IllegalArgumentException("a hybrid logical clock timestamp must not be negative");
     }
+  }
 
-    /** Parses the {@code millis.count} format of {@link #toString}. */
-    public static HybridTimestamp parse(String text) {
-        int dot = text.indexOf('.');
-        if (dot < 0) {
-            throw new IllegalArgumentException(
-                    "invalid timestamp '" + text + "': expected millis.count");
-        }
-        return new HybridTimestamp(
-                Long.parseLong(text.substring(0, dot)), Integer.parseInt(text.substring(dot + 1)));
+  /** Parses the {@code millis.count} format of {@link #toString}. */
+  public static HybridTimestamp parse(String text) {
+    int dot = text.indexOf('.');
+    if (dot < 0) {
+      throw new IllegalArgumentException("invalid timestamp '" + text + "': expected millis.count");
     }
+    return new HybridTimestamp(
+        Long.parseLong(text.substring(0, dot)), Integer.parseInt(text.substring(dot + 1)));
+  }
 
-    public HybridTimestamp max(HybridTimestamp other) {
-        return compareTo(other) >= 0 ? this : other;
-    }
+  public HybridTimestamp max(HybridTimestamp other) {
+    return compareTo(other) >= 0 ? this : other;
+  }
 
-    @Override
-    public int compareTo(HybridTimestamp other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(HybridTimestamp other) {
+    return ORDER.compare(this, other);
+  }
 
-    @Override
-    public String toString() {
-        return millis + "." + count;
-    }
+  @Override
+  public String toString() {
+    return millis + "." + count;
+  }
 }

@@ -7,24 +7,23 @@ package io.selvedge.model;
  * 5280). Peers pin the key from the node's grant, so it never expires.
  */
 public record IkeKey(Bytes spki) implements Comparable<IkeKey> {
-    public IkeKey {
-        if (spki.size() < 32) {
-            throw new IllegalArgumentException(
-                    "public key is too short: " + spki.size() + " bytes");
-        }
+  public IkeKey {
+    if (spki.size() < 32) {
+      throw new IllegalArgumentException("public key is too short: " + spki.size() + " bytes");
     }
+  }
 
-    public static IkeKey ofHex(String hex) {
-        return new IkeKey(Bytes.ofHex(hex));
-    }
+  public static IkeKey ofHex(String hex) {
+    return new IkeKey(Bytes.ofHex(hex));
+  }
 
-    @Override
-    public int compareTo(IkeKey other) {
-        return spki.compareTo(other.spki);
-    }
+  @Override
+  public int compareTo(IkeKey other) {
+    return spki.compareTo(other.spki);
+  }
 
-    @Override
-    public String toString() {
-        return spki.hex();
-    }
+  @Override
+  public String toString() {
+    return spki.hex();
+  }
 }

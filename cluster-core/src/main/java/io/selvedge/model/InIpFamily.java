@@ -4,9 +4,9 @@ package io.selvedge.model;
 
 /** An address or a CIDR, which belongs to either IPv4 or IPv6. */
 public interface InIpFamily {
-    boolean isV6();
+  boolean isV6();
 
-    default boolean hasFamilyOf(InIpFamily other) {
-        return isV6() == other.isV6();
-    }
+  default boolean hasFamilyOf(InIpFamily other) {
+    return isV6() == other.isV6();
+  }
 }

@@ -24,251 +24,220 @@ import org.jspecify.annotations.Nullable;
  * @param revokeAfterOffline the time after which an offline edge is revoked; zero for never
  */
 public record Intent(
-        FabricIntent fabric,
-        SortedMap<String, NodeIntent> nodes,
-        SortedMap<String, CommunityIntent> communities,
-        SortedMap<String, ServiceIntent> services,
-        ClusterSetIntent clusterSet,
-        PolicyIntent policies,
-        SortedMap<String, Map<String, String>> nodeLabels,
-        Duration revokeAfterOffline) {
+    FabricIntent fabric,
+    SortedMap<String, NodeIntent> nodes,
+    SortedMap<String, CommunityIntent> communities,
+    SortedMap<String, ServiceIntent> services,
+    ClusterSetIntent clusterSet,
+    PolicyIntent policies,
+    SortedMap<String, Map<String, String>> nodeLabels,
+    Duration revokeAfterOffline) {
 
-    /** The label that marks a node as expected to be offline if its value is {@code true}. */
-    private static final String EXPECTED_OFFLINE_LABEL = "selvedge.io/expected-offline";
+  /** The label that marks a node as expected to be offline if its value is {@code true}. */
+  private static final String EXPECTED_OFFLINE_LABEL = "selvedge.io/expected-offline";
 
-    /** The label that marks a node as a spare if its value is {@code true}. */
-    public static final String SPARE_LABEL = "selvedge.io/spare";
+  /** The label that marks a node as a spare if its value is {@code true}. */
+  public static final String SPARE_LABEL = "selvedge.io/spare";
 
-    public Intent {
-        nodeLabels = PersistentSortedMap.copyOf(nodeLabels);
-        nodes = PersistentSortedMap.copyOf(nodes);
-        communities = PersistentSortedMap.copyOf(communities);
-        services = PersistentSortedMap.copyOf(services);
+  public Intent {
+    nodeLabels = PersistentSortedMap.copyOf(nodeLabels);
+    nodes = PersistentSortedMap.copyOf(nodes);
+    communities = PersistentSortedMap.copyOf(communities);
+    services = PersistentSortedMap.copyOf(services);
+  }
+
+  /** Creates an intent whose nodes have no labels. */
+  public Intent(
+      FabricIntent fabric,
+      SortedMap<String, NodeIntent> nodes,
+      SortedMap<String, CommunityIntent> communities,
+      SortedMap<String, ServiceIntent> services,
+      ClusterSetIntent clusterSet,
+      PolicyIntent policies) {
+    this(
+        fabric, nodes, communities, services, clusterSet, policies, new TreeMap<>(), Duration.ZERO);
+  }
+
+  /** Returns the labels of a node, or none if the node is not declared. */
+  public Map<String, String> labels(String node) {
+    return nodeLabels.getOrDefault(node, Map.of());
+  }
+
+  /** Returns whether a node is a spare, or is labelled as expected to be offline. */
+  public boolean isExpectedOffline(String node) {
+    return isExpectedOffline(labels(node));
+  }
+
+  /** Returns whether the labels of a node make its outages normal. */
+  public static boolean isExpectedOffline(Map<String, String> labels) {
+    return "true".equals(labels.get(EXPECTED_OFFLINE_LABEL))
+        || "true".equals(labels.get(SPARE_LABEL));
+  }
+
+  /** Returns this intent with the given Communities and cluster set. */
+  public Intent with(SortedMap<String, CommunityIntent> others, ClusterSetIntent set) {
+    return new Intent(
+        fabric, nodes, others, services, set, policies, nodeLabels, revokeAfterOffline);
+  }
+
+  /** Returns this intent without some nodes, which also leave their Communities. */
+  public Intent withoutNodes(Collection<String> names) {
+    var remaining = PersistentSortedMap.copyOf(nodes);
+    var removedMembers = new HashSet<String>();
+    for (var node : names) {
+      if (remaining.containsKey(node)) {
+        remaining = remaining.with(node, null);
+        removedMembers.add(fabric.cluster() + "." + node);
+      }
+    }
+    if (removedMembers.isEmpty()) {
+      return this;
+    }
+    var reduced = PersistentSortedMap.copyOf(communities);
+    for (var community : communities.values()) {
+      var members = new TreeSet<>(community.members());
+      if (members.removeIf(removedMembers::contains)) {
+        reduced =
+            reduced.with(
+                community.name(),
+                new CommunityIntent(community.name(), members, community.selection()));
+      }
+    }
+    return new Intent(
+        fabric, remaining, reduced, services, clusterSet, policies, nodeLabels, revokeAfterOffline);
+  }
+
+  /** Returns this intent with the given network policies. */
+  public Intent withPolicies(PolicyIntent other) {
+    return new Intent(
+        fabric, nodes, communities, services, clusterSet, other, nodeLabels, revokeAfterOffline);
+  }
+
+  /**
+   * The desired state from the {@code LabFabric} manifest. Connectors are identified by node name.
+   *
+   * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP
+   *     family
+   * @param fabricCidr the range for the nodes' fabric addresses; null lets the authority choose
+   */
+  public record FabricIntent(
+      String cluster,
+      SortedSet<Cidr> clusterCidrs,
+      SortedSet<Cidr> serviceCidrs,
+      SortedMap<String, List<IpAddress>> connectors,
+      SortedSet<PodPool> podPools,
+      @Nullable Cidr fabricCidr,
+      CloudNetwork cloud,
+      ConnectorPorts ports,
+      FabricDns dns,
+      boolean requirePostQuantum) {
+
+    public FabricIntent {
+      podPools = Immutable.sortedSet(podPools);
+      clusterCidrs = Immutable.sortedSet(clusterCidrs);
+      serviceCidrs = Immutable.sortedSet(serviceCidrs);
+      connectors = Immutable.sortedMap(connectors);
+    }
+  }
+
+  /**
+   * A pool of pod addresses that is allocated to nodes in subnets with prefix length {@code
+   * maskSize}.
+   */
+  public record PodPool(Cidr cidr, int maskSize) implements Comparable<PodPool> {
+    public PodPool {
+      if (maskSize <= cidr.length() || maskSize > cidr.base().bits()) {
+        throw new IllegalArgumentException(
+            "the node mask size for %s must be between %d and %d, got %d"
+                .formatted(cidr, cidr.length() + 1, cidr.base().bits(), maskSize));
+      }
     }
 
-    /** Creates an intent whose nodes have no labels. */
-    public Intent(
-            FabricIntent fabric,
-            SortedMap<String, NodeIntent> nodes,
-            SortedMap<String, CommunityIntent> communities,
-            SortedMap<String, ServiceIntent> services,
-            ClusterSetIntent clusterSet,
-            PolicyIntent policies) {
-        this(
-                fabric,
-                nodes,
-                communities,
-                services,
-                clusterSet,
-                policies,
-                new TreeMap<>(),
-                Duration.ZERO);
+    @Override
+    public int compareTo(PodPool other) {
+      int byCidr = cidr.compareTo(other.cidr);
+      return byCidr != 0 ? byCidr : Integer.compare(maskSize, other.maskSize);
     }
+  }
 
-    /** Returns the labels of a node, or none if the node is not declared. */
-    public Map<String, String> labels(String node) {
-        return nodeLabels.getOrDefault(node, Map.of());
-    }
+  /**
+   * The desired state from a {@code Node} manifest.
+   *
+   * @param uid empty if the manifest has no UID; the authority then generates and stores one
+   * @param site empty if the manifest has no site; the node then forms its own site
+   * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
+   *     podCidrs}; Selvedge does not allocate these
+   * @param publicPort see {@link Payload.NodeGrant#publicPort}
+   */
+  public record NodeIntent(
+      String name,
+      String uid,
+      SortedSet<Role> roles,
+      String site,
+      String zone,
+      String region,
+      SortedSet<Cidr> podCidrs,
+      List<IpAddress> publicAddresses,
+      SortedSet<Cidr> blocks,
+      CloudToEdgeAccess cloudAccess,
+      int publicPort) {
+    public static final String SITE = "selvedge.io/site";
+    public static final String ZONE = "topology.kubernetes.io/zone";
+    public static final String REGION = "topology.kubernetes.io/region";
 
-    /** Returns whether a node is a spare, or is labelled as expected to be offline. */
-    public boolean isExpectedOffline(String node) {
-        return isExpectedOffline(labels(node));
-    }
-
-    /** Returns whether the labels of a node make its outages normal. */
-    public static boolean isExpectedOffline(Map<String, String> labels) {
-        return "true".equals(labels.get(EXPECTED_OFFLINE_LABEL))
-                || "true".equals(labels.get(SPARE_LABEL));
-    }
-
-    /** Returns this intent with the given Communities and cluster set. */
-    public Intent with(SortedMap<String, CommunityIntent> others, ClusterSetIntent set) {
-        return new Intent(
-                fabric, nodes, others, services, set, policies, nodeLabels, revokeAfterOffline);
-    }
-
-    /** Returns this intent without some nodes, which also leave their Communities. */
-    public Intent withoutNodes(Collection<String> names) {
-        var remaining = PersistentSortedMap.copyOf(nodes);
-        var removedMembers = new HashSet<String>();
-        for (var node : names) {
-            if (remaining.containsKey(node)) {
-                remaining = remaining.with(node, null);
-                removedMembers.add(fabric.cluster() + "." + node);
-            }
-        }
-        if (removedMembers.isEmpty()) {
-            return this;
-        }
-        var reduced = PersistentSortedMap.copyOf(communities);
-        for (var community : communities.values()) {
-            var members = new TreeSet<>(community.members());
-            if (members.removeIf(removedMembers::contains)) {
-                reduced =
-                        reduced.with(
-                                community.name(),
-                                new CommunityIntent(
-                                        community.name(), members, community.selection()));
-            }
-        }
-        return new Intent(
-                fabric,
-                remaining,
-                reduced,
-                services,
-                clusterSet,
-                policies,
-                nodeLabels,
-                revokeAfterOffline);
-    }
-
-    /** Returns this intent with the given network policies. */
-    public Intent withPolicies(PolicyIntent other) {
-        return new Intent(
-                fabric,
-                nodes,
-                communities,
-                services,
-                clusterSet,
-                other,
-                nodeLabels,
-                revokeAfterOffline);
-    }
-
-    /**
-     * The desired state from the {@code LabFabric} manifest. Connectors are identified by node
-     * name.
-     *
-     * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP
-     *     family
-     * @param fabricCidr the range for the nodes' fabric addresses; null lets the authority choose
-     */
-    public record FabricIntent(
-            String cluster,
-            SortedSet<Cidr> clusterCidrs,
-            SortedSet<Cidr> serviceCidrs,
-            SortedMap<String, List<IpAddress>> connectors,
-            SortedSet<PodPool> podPools,
-            @Nullable Cidr fabricCidr,
-            CloudNetwork cloud,
-            ConnectorPorts ports,
-            FabricDns dns,
-            boolean requirePostQuantum) {
-
-        public FabricIntent {
-            podPools = Immutable.sortedSet(podPools);
-            clusterCidrs = Immutable.sortedSet(clusterCidrs);
-            serviceCidrs = Immutable.sortedSet(serviceCidrs);
-            connectors = Immutable.sortedMap(connectors);
-        }
-    }
-
-    /**
-     * A pool of pod addresses that is allocated to nodes in subnets with prefix length {@code
-     * maskSize}.
-     */
-    public record PodPool(Cidr cidr, int maskSize) implements Comparable<PodPool> {
-        public PodPool {
-            if (maskSize <= cidr.length() || maskSize > cidr.base().bits()) {
-                throw new IllegalArgumentException(
-                        "the node mask size for %s must be between %d and %d, got %d"
-                                .formatted(cidr, cidr.length() + 1, cidr.base().bits(), maskSize));
-            }
-        }
-
-        @Override
-        public int compareTo(PodPool other) {
-            int byCidr = cidr.compareTo(other.cidr);
-            return byCidr != 0 ? byCidr : Integer.compare(maskSize, other.maskSize);
-        }
-    }
-
-    /**
-     * The desired state from a {@code Node} manifest.
-     *
-     * @param uid empty if the manifest has no UID; the authority then generates and stores one
-     * @param site empty if the manifest has no site; the node then forms its own site
-     * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
-     *     podCidrs}; Selvedge does not allocate these
-     * @param publicPort see {@link Payload.NodeGrant#publicPort}
-     */
-    public record NodeIntent(
-            String name,
-            String uid,
-            SortedSet<Role> roles,
-            String site,
-            String zone,
-            String region,
-            SortedSet<Cidr> podCidrs,
-            List<IpAddress> publicAddresses,
-            SortedSet<Cidr> blocks,
-            CloudToEdgeAccess cloudAccess,
-            int publicPort) {
-        public static final String SITE = "selvedge.io/site";
-        public static final String ZONE = "topology.kubernetes.io/zone";
-        public static final String REGION = "topology.kubernetes.io/region";
-
-        public NodeIntent {
-            roles = Immutable.sortedSet(roles);
-            podCidrs = Immutable.sortedSet(podCidrs);
-            publicAddresses = List.copyOf(publicAddresses);
-            blocks = Immutable.sortedSet(blocks);
-        }
-
-        /**
-         * Returns whether Calico attaches the node's pods although the Fabric does not declare
-         * Calico as its cloud CNI.
-         */
-        public boolean usesUndeclaredCalico() {
-            return !blocks.isEmpty();
-        }
+    public NodeIntent {
+      roles = Immutable.sortedSet(roles);
+      podCidrs = Immutable.sortedSet(podCidrs);
+      publicAddresses = List.copyOf(publicAddresses);
+      blocks = Immutable.sortedSet(blocks);
     }
 
     /**
-     * The desired state from a {@code Community} manifest. Members are written as {@code
-     * cluster.node}.
-     *
-     * @param members the listed and the selected members; empty if the selection is split, because
-     *     each part is a Community of its own
+     * Returns whether Calico attaches the node's pods although the Fabric does not declare Calico
+     * as its cloud CNI.
      */
-    public record CommunityIntent(String name, SortedSet<String> members, NodeSelection selection) {
-        public CommunityIntent {
-            members = Immutable.sortedSet(members);
-        }
+    public boolean usesUndeclaredCalico() {
+      return !blocks.isEmpty();
+    }
+  }
 
-        public CommunityIntent(String name, SortedSet<String> members) {
-            this(name, members, NodeSelection.NONE);
-        }
+  /**
+   * The desired state from a {@code Community} manifest. Members are written as {@code
+   * cluster.node}.
+   *
+   * @param members the listed and the selected members; empty if the selection is split, because
+   *     each part is a Community of its own
+   */
+  public record CommunityIntent(String name, SortedSet<String> members, NodeSelection selection) {
+    public CommunityIntent {
+      members = Immutable.sortedSet(members);
     }
 
-    /**
-     * The desired state of a service and its pods.
-     *
-     * @param spec the service without its pods
-     * @param podsByNode the pods by node name; endpoints that run on no node are under the empty
-     *     name
-     */
-    public record ServiceIntent(
-            ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
-        public ServiceIntent {
-            podsByNode = Immutable.sortedMap(podsByNode, Immutable::sortedSet);
-        }
+    public CommunityIntent(String name, SortedSet<String> members) {
+      this(name, members, NodeSelection.NONE);
+    }
+  }
 
-        public int pods() {
-            return podsByNode.values().stream().mapToInt(Set::size).sum();
-        }
+  /**
+   * The desired state of a service and its pods.
+   *
+   * @param spec the service without its pods
+   * @param podsByNode the pods by node name; endpoints that run on no node are under the empty name
+   */
+  public record ServiceIntent(
+      ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
+    public ServiceIntent {
+      podsByNode = Immutable.sortedMap(podsByNode, Immutable::sortedSet);
     }
 
-    /** Returns this intent with the given services. */
-    public Intent withServices(SortedMap<String, ServiceIntent> other) {
-        return new Intent(
-                fabric,
-                nodes,
-                communities,
-                other,
-                clusterSet,
-                policies,
-                nodeLabels,
-                revokeAfterOffline);
+    public int pods() {
+      return podsByNode.values().stream().mapToInt(Set::size).sum();
     }
+  }
+
+  /** Returns this intent with the given services. */
+  public Intent withServices(SortedMap<String, ServiceIntent> other) {
+    return new Intent(
+        fabric, nodes, communities, other, clusterSet, policies, nodeLabels, revokeAfterOffline);
+  }
 }

@@ -9,8 +9,8 @@ package io.selvedge.model;
  * @param varies whether the port was observed to differ per destination, as with a symmetric NAT
  */
 public record NatMapping(IpAddress address, int port, boolean varies) implements Payload {
-    @Override
-    public RecordType type() {
-        return RecordType.NAT_MAPPING;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.NAT_MAPPING;
+  }
 }

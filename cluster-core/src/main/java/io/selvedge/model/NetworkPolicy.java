@@ -20,99 +20,98 @@ import org.jspecify.annotations.Nullable;
  *     in every direction that has an entry, even if the list is empty.
  */
 public record NetworkPolicy(
-        Tier tier,
-        String namespace,
-        String name,
-        int priority,
-        PodSelector subject,
-        SortedMap<Direction, List<Rule>> rules) {
-    /** The order in which policies are evaluated. */
-    public static final Comparator<NetworkPolicy> ORDER =
-            Comparator.comparing(NetworkPolicy::tier)
-                    .thenComparingInt(NetworkPolicy::priority)
-                    .thenComparing(NetworkPolicy::namespace)
-                    .thenComparing(NetworkPolicy::name);
+    Tier tier,
+    String namespace,
+    String name,
+    int priority,
+    PodSelector subject,
+    SortedMap<Direction, List<Rule>> rules) {
+  /** The order in which policies are evaluated. */
+  public static final Comparator<NetworkPolicy> ORDER =
+      Comparator.comparing(NetworkPolicy::tier)
+          .thenComparingInt(NetworkPolicy::priority)
+          .thenComparing(NetworkPolicy::namespace)
+          .thenComparing(NetworkPolicy::name);
 
-    public NetworkPolicy {
-        rules = Immutable.sortedMap(rules, List::copyOf);
+  public NetworkPolicy {
+    rules = Immutable.sortedMap(rules, List::copyOf);
+  }
+
+  /** The stages of the evaluation, in order. Every NetworkPolicy is in {@link #NAMESPACE}. */
+  public enum Tier {
+    ADMIN,
+    NAMESPACE,
+    BASELINE
+  }
+
+  /** The direction of a connection as seen from the pod to which a policy applies. */
+  public enum Direction {
+    INGRESS,
+    EGRESS
+  }
+
+  /** The result of a matching rule. {@link #PASS} skips the remaining rules of the tier. */
+  public enum Action {
+    ACCEPT,
+    DENY,
+    PASS
+  }
+
+  /**
+   * A rule, which matches a connection if one of its peers and one of its ports match.
+   *
+   * @param name the name of a ClusterNetworkPolicy rule; may be empty
+   * @param peers empty to match every peer
+   * @param ports empty to match every protocol and port
+   */
+  public record Rule(String name, Action action, List<Peer> peers, List<Port> ports) {
+    public Rule {
+      peers = List.copyOf(peers);
+      ports = List.copyOf(ports);
     }
+  }
 
-    /** The stages of the evaluation, in order. Every NetworkPolicy is in {@link #NAMESPACE}. */
-    public enum Tier {
-        ADMIN,
-        NAMESPACE,
-        BASELINE
-    }
+  /** The other end of a connection. */
+  public sealed interface Peer {
+    /** The pods that a selector matches. */
+    record PodSelectorPeer(PodSelector selector) implements Peer {}
 
-    /** The direction of a connection as seen from the pod to which a policy applies. */
-    public enum Direction {
-        INGRESS,
-        EGRESS
-    }
-
-    /** The result of a matching rule. {@link #PASS} skips the remaining rules of the tier. */
-    public enum Action {
-        ACCEPT,
-        DENY,
-        PASS
+    /** The addresses of a CIDR that are in none of the exceptions, including those of pods. */
+    record CidrPeer(Cidr cidr, SortedSet<Cidr> except) implements Peer {
+      public CidrPeer {
+        except = Immutable.sortedSet(except);
+      }
     }
 
     /**
-     * A rule, which matches a connection if one of its peers and one of its ports match.
+     * A peer that this version cannot evaluate. It matches nothing in a rule that accepts. A rule
+     * that denies or passes and has such a peer denies all traffic.
      *
-     * @param name the name of a ClusterNetworkPolicy rule; may be empty
-     * @param peers empty to match every peer
-     * @param ports empty to match every protocol and port
+     * @param field the name of the peer's field, such as {@code domainNames}
      */
-    public record Rule(String name, Action action, List<Peer> peers, List<Port> ports) {
-        public Rule {
-            peers = List.copyOf(peers);
-            ports = List.copyOf(ports);
-        }
-    }
+    record UnsupportedPeer(String field) implements Peer {}
+  }
 
-    /** The other end of a connection. */
-    public sealed interface Peer {
-        /** The pods that a selector matches. */
-        record PodSelectorPeer(PodSelector selector) implements Peer {}
+  /** The destination port of a connection. */
+  public sealed interface Port {
+    /** The ports from {@code first} to {@code last}, inclusive, between 0 and 65535. */
+    record NumericPortRange(TransportProtocol protocol, int first, int last) implements Port {}
 
-        /** The addresses of a CIDR that are in none of the exceptions, including those of pods. */
-        record CidrPeer(Cidr cidr, SortedSet<Cidr> except) implements Peer {
-            public CidrPeer {
-                except = Immutable.sortedSet(except);
-            }
-        }
+    /**
+     * The container port with this name on the destination pod.
+     *
+     * @param protocol null to match the port whatever its protocol is
+     */
+    record NamedContainerPort(@Nullable TransportProtocol protocol, String name) implements Port {}
+  }
 
-        /**
-         * A peer that this version cannot evaluate. It matches nothing in a rule that accepts. A
-         * rule that denies or passes and has such a peer denies all traffic.
-         *
-         * @param field the name of the peer's field, such as {@code domainNames}
-         */
-        record UnsupportedPeer(String field) implements Peer {}
-    }
+  /** Returns the kind and the {@link #id}, such as {@code NetworkPolicy shop/deny-all}. */
+  public String title() {
+    return (namespace.isEmpty() ? "ClusterNetworkPolicy " : "NetworkPolicy ") + id();
+  }
 
-    /** The destination port of a connection. */
-    public sealed interface Port {
-        /** The ports from {@code first} to {@code last}, inclusive, between 0 and 65535. */
-        record NumericPortRange(TransportProtocol protocol, int first, int last) implements Port {}
-
-        /**
-         * The container port with this name on the destination pod.
-         *
-         * @param protocol null to match the port whatever its protocol is
-         */
-        record NamedContainerPort(@Nullable TransportProtocol protocol, String name)
-                implements Port {}
-    }
-
-    /** Returns the kind and the {@link #id}, such as {@code NetworkPolicy shop/deny-all}. */
-    public String title() {
-        return (namespace.isEmpty() ? "ClusterNetworkPolicy " : "NetworkPolicy ") + id();
-    }
-
-    /** Returns {@code namespace/name}, or only the name for a ClusterNetworkPolicy. */
-    public String id() {
-        return namespace.isEmpty() ? name : namespace + "/" + name;
-    }
+  /** Returns {@code namespace/name}, or only the name for a ClusterNetworkPolicy. */
+  public String id() {
+    return namespace.isEmpty() ? name : namespace + "/" + name;
+  }
 }

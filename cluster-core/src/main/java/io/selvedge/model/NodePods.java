@@ -14,34 +14,34 @@ import java.util.TreeMap;
  * @param parts the number of those records, or 0 if this record is no longer used
  */
 public record NodePods(SortedMap<String, PodIdentity> pods, int part, int parts)
-        implements Payload {
-    public static final int MAX_PARTS = 256;
+    implements Payload {
+  public static final int MAX_PARTS = 256;
 
-    public NodePods {
-        pods = Immutable.sortedMap(pods);
-    }
+  public NodePods {
+    pods = Immutable.sortedMap(pods);
+  }
 
-    /** Creates the list of all pods of a node. */
-    public NodePods(SortedMap<String, PodIdentity> pods) {
-        this(pods, 0, 1);
-    }
+  /** Creates the list of all pods of a node. */
+  public NodePods(SortedMap<String, PodIdentity> pods) {
+    this(pods, 0, 1);
+  }
 
-    /** Returns the subject of a part of a node's {@code NodePods} or {@link PodAddresses}. */
-    public static Subject subject(Subject node, int part) {
-        return part == 0 ? node : new Subject(node.cluster(), node.uid() + "#" + part);
-    }
+  /** Returns the subject of a part of a node's {@code NodePods} or {@link PodAddresses}. */
+  public static Subject subject(Subject node, int part) {
+    return part == 0 ? node : new Subject(node.cluster(), node.uid() + "#" + part);
+  }
 
-    public Subject subject(Subject node) {
-        return subject(node, part);
-    }
+  public Subject subject(Subject node) {
+    return subject(node, part);
+  }
 
-    /** Returns the payload that replaces this part when the node's pods need fewer parts. */
-    public NodePods emptied() {
-        return new NodePods(new TreeMap<>(), part, 0);
-    }
+  /** Returns the payload that replaces this part when the node's pods need fewer parts. */
+  public NodePods emptied() {
+    return new NodePods(new TreeMap<>(), part, 0);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.NODE_PODS;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.NODE_PODS;
+  }
 }

@@ -13,19 +13,19 @@ import java.util.TreeMap;
  *     #BASE_RTT_MILLIS} ms times 2^n; peers with n = 0 are omitted
  */
 public record PeerLatencies(SortedMap<Subject, Integer> distances) implements Payload {
-    public static final PeerLatencies NONE = new PeerLatencies(new TreeMap<>());
+  public static final PeerLatencies NONE = new PeerLatencies(new TreeMap<>());
 
-    /** Round-trip times up to this many milliseconds are all treated as equal. */
-    public static final int BASE_RTT_MILLIS = 16;
+  /** Round-trip times up to this many milliseconds are all treated as equal. */
+  public static final int BASE_RTT_MILLIS = 16;
 
-    public static final int DISTANCE_MAX = 6;
+  public static final int DISTANCE_MAX = 6;
 
-    public PeerLatencies {
-        distances = Immutable.sortedMap(distances);
-    }
+  public PeerLatencies {
+    distances = Immutable.sortedMap(distances);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.PEER_LATENCIES;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.PEER_LATENCIES;
+  }
 }

@@ -14,33 +14,33 @@ import java.util.List;
  * @param withdrawn whether the node has stopped reporting, so that {@link NodePods} applies again
  */
 public record PodAddresses(List<Entry> entries, int part, int parts, boolean withdrawn)
-        implements Payload {
-    public static final int MAX_PARTS = 16;
-    public static final PodAddresses WITHDRAWN = new PodAddresses(List.of(), 0, 1, true);
+    implements Payload {
+  public static final int MAX_PARTS = 16;
+  public static final PodAddresses WITHDRAWN = new PodAddresses(List.of(), 0, 1, true);
 
-    public PodAddresses {
-        entries = List.copyOf(entries);
-    }
+  public PodAddresses {
+    entries = List.copyOf(entries);
+  }
 
-    /** Creates the list of all addresses of a node. */
-    public PodAddresses(List<Entry> entries) {
-        this(entries, 0, 1, false);
-    }
+  /** Creates the list of all addresses of a node. */
+  public PodAddresses(List<Entry> entries) {
+    this(entries, 0, 1, false);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.POD_ADDRESSES;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.POD_ADDRESSES;
+  }
 
-    /**
-     * The addresses of one pod.
-     *
-     * @param pod the pod, as {@code namespace/name}
-     * @param uid empty if the container runtime did not provide it
-     */
-    public record Entry(String pod, String uid, List<IpAddress> addresses) {
-        public Entry {
-            addresses = List.copyOf(addresses);
-        }
+  /**
+   * The addresses of one pod.
+   *
+   * @param pod the pod, as {@code namespace/name}
+   * @param uid empty if the container runtime did not provide it
+   */
+  public record Entry(String pod, String uid, List<IpAddress> addresses) {
+    public Entry {
+      addresses = List.copyOf(addresses);
     }
+  }
 }

@@ -9,11 +9,11 @@ import java.util.Map;
  * the host network or in another cluster.
  */
 public record PodSelector(LabelSelector namespaces, LabelSelector pods) {
-    /** The label that Kubernetes sets to the name of each namespace. */
-    public static final String NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name";
+  /** The label that Kubernetes sets to the name of each namespace. */
+  public static final String NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name";
 
-    /** Returns a selector for the matching pods of one namespace. */
-    public static PodSelector inNamespace(String namespace, LabelSelector pods) {
-        return new PodSelector(LabelSelector.of(Map.of(NAMESPACE_NAME_LABEL, namespace)), pods);
-    }
+  /** Returns a selector for the matching pods of one namespace. */
+  public static PodSelector inNamespace(String namespace, LabelSelector pods) {
+    return new PodSelector(LabelSelector.of(Map.of(NAMESPACE_NAME_LABEL, namespace)), pods);
+  }
 }

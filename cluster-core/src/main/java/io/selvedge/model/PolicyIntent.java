@@ -19,28 +19,27 @@ import java.util.TreeMap;
  *     list them. The published policy records must then remain as they are.
  */
 public record PolicyIntent(
-        boolean enabled,
-        boolean listsAllPods,
-        SortedMap<String, NetworkPolicy> policies,
-        SortedMap<String, SortedMap<String, String>> namespaces,
-        SortedMap<String, SortedMap<String, PodIdentity>> podsByNode,
-        boolean unknown) {
-    /** Enforcement is enabled, and no objects are declared. */
-    public static final PolicyIntent EMPTY =
-            new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
+    boolean enabled,
+    boolean listsAllPods,
+    SortedMap<String, NetworkPolicy> policies,
+    SortedMap<String, SortedMap<String, String>> namespaces,
+    SortedMap<String, SortedMap<String, PodIdentity>> podsByNode,
+    boolean unknown) {
+  /** Enforcement is enabled, and no objects are declared. */
+  public static final PolicyIntent EMPTY =
+      new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
 
-    /** Enforcement is disabled, and no objects are declared. It adds nothing to a digest. */
-    public static final PolicyIntent DISABLED =
-            new PolicyIntent(
-                    false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
+  /** Enforcement is disabled, and no objects are declared. It adds nothing to a digest. */
+  public static final PolicyIntent DISABLED =
+      new PolicyIntent(false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
 
-    /** The desired state is not known, so nothing may be published or removed. */
-    public static final PolicyIntent UNKNOWN =
-            new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
+  /** The desired state is not known, so nothing may be published or removed. */
+  public static final PolicyIntent UNKNOWN =
+      new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
 
-    public PolicyIntent {
-        policies = Immutable.sortedMap(policies);
-        namespaces = Immutable.sortedMap(namespaces);
-        podsByNode = PersistentSortedMap.copyOf(podsByNode);
-    }
+  public PolicyIntent {
+    policies = Immutable.sortedMap(policies);
+    namespaces = Immutable.sortedMap(namespaces);
+    podsByNode = PersistentSortedMap.copyOf(podsByNode);
+  }
 }

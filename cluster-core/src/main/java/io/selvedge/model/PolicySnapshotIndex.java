@@ -15,39 +15,39 @@ import java.util.SortedMap;
  * @param buckets the buckets that are not empty, by their number
  */
 public record PolicySnapshotIndex(
-        boolean enabled, boolean listsAllPods, long publishedAt, SortedMap<Integer, Entry> buckets)
-        implements Payload {
-    public static final Scope SCOPE = PolicySnapshotBucket.scope(0);
-    public static final int DIGEST_SIZE = 16;
+    boolean enabled, boolean listsAllPods, long publishedAt, SortedMap<Integer, Entry> buckets)
+    implements Payload {
+  public static final Scope SCOPE = PolicySnapshotBucket.scope(0);
+  public static final int DIGEST_SIZE = 16;
 
-    public PolicySnapshotIndex {
-        buckets = Immutable.sortedMap(buckets);
-    }
+  public PolicySnapshotIndex {
+    buckets = Immutable.sortedMap(buckets);
+  }
 
-    /**
-     * The expected content of a bucket.
-     *
-     * @param parts the number of records over which the content is split
-     * @param digest the first {@value #DIGEST_SIZE} bytes of the content's SHA-256 hash
-     */
-    public record Entry(int parts, Bytes digest) {
-        public static Entry of(int parts, byte[] content) {
-            var hash = Digests.sha256().digest(content);
-            return new Entry(parts, Bytes.of(Arrays.copyOf(hash, DIGEST_SIZE)));
-        }
+  /**
+   * The expected content of a bucket.
+   *
+   * @param parts the number of records over which the content is split
+   * @param digest the first {@value #DIGEST_SIZE} bytes of the content's SHA-256 hash
+   */
+  public record Entry(int parts, Bytes digest) {
+    public static Entry of(int parts, byte[] content) {
+      var hash = Digests.sha256().digest(content);
+      return new Entry(parts, Bytes.of(Arrays.copyOf(hash, DIGEST_SIZE)));
     }
+  }
 
-    public static Subject subject(String cluster) {
-        return new Subject(cluster, "policy:index");
-    }
+  public static Subject subject(String cluster) {
+    return new Subject(cluster, "policy:index");
+  }
 
-    /** Returns this index with another time of publication, in epoch seconds. */
-    public PolicySnapshotIndex at(long time) {
-        return new PolicySnapshotIndex(enabled, listsAllPods, time, buckets);
-    }
+  /** Returns this index with another time of publication, in epoch seconds. */
+  public PolicySnapshotIndex at(long time) {
+    return new PolicySnapshotIndex(enabled, listsAllPods, time, buckets);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.POLICY_INDEX;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.POLICY_INDEX;
+  }
 }

@@ -17,108 +17,107 @@ import org.jspecify.annotations.Nullable;
  * @param fix what the user can do; empty if nothing is known
  */
 public record Problem(String code, Severity severity, String subject, String message, String fix)
-        implements Comparable<Problem> {
-    private static final Comparator<Problem> ORDER =
-            Comparator.comparing(Problem::toString)
-                    .thenComparing(Problem::subject)
-                    .thenComparing(Problem::code)
-                    .thenComparing(Problem::severity);
+    implements Comparable<Problem> {
+  private static final Comparator<Problem> ORDER =
+      Comparator.comparing(Problem::toString)
+          .thenComparing(Problem::subject)
+          .thenComparing(Problem::code)
+          .thenComparing(Problem::severity);
 
-    /** Only an error makes a node unhealthy or a command fail. */
-    public enum Severity {
-        ERROR,
-        WARNING
-    }
+  /** Only an error makes a node unhealthy or a command fail. */
+  public enum Severity {
+    ERROR,
+    WARNING
+  }
 
-    /** Creates an error to which the caller adds the code and the subject. */
-    public static Problem error(String message, String fix) {
-        return new Problem("", Severity.ERROR, "", message, fix);
-    }
+  /** Creates an error to which the caller adds the code and the subject. */
+  public static Problem error(String message, String fix) {
+    return new Problem("", Severity.ERROR, "", message, fix);
+  }
 
-    /** Creates an error for which no fix is known. */
-    public static Problem error(String message) {
-        return error(message, "");
-    }
+  /** Creates an error for which no fix is known. */
+  public static Problem error(String message) {
+    return error(message, "");
+  }
 
-    /** Creates a warning to which the caller adds the code and the subject. */
-    public static Problem warning(String message, String fix) {
-        return new Problem("", Severity.WARNING, "", message, fix);
-    }
+  /** Creates a warning to which the caller adds the code and the subject. */
+  public static Problem warning(String message, String fix) {
+    return new Problem("", Severity.WARNING, "", message, fix);
+  }
 
-    /** Creates a warning for which no fix is known. */
-    public static Problem warning(String message) {
-        return warning(message, "");
-    }
+  /** Creates a warning for which no fix is known. */
+  public static Problem warning(String message) {
+    return warning(message, "");
+  }
 
-    /** Combines problems into one that is otherwise like the first. Returns null for none. */
-    public static @Nullable Problem join(List<Problem> problems) {
-        if (problems.isEmpty()) {
-            return null;
-        }
-        var first = problems.getFirst();
-        return new Problem(
-                first.code,
-                first.severity,
-                first.subject,
-                join(problems.stream().map(Problem::message)),
-                join(problems.stream().map(Problem::fix)));
+  /** Combines problems into one that is otherwise like the first. Returns null for none. */
+  public static @Nullable Problem join(List<Problem> problems) {
+    if (problems.isEmpty()) {
+      return null;
     }
+    var first = problems.getFirst();
+    return new Problem(
+        first.code,
+        first.severity,
+        first.subject,
+        join(problems.stream().map(Problem::message)),
+        join(problems.stream().map(Problem::fix)));
+  }
 
-    private static String join(Stream<String> texts) {
-        return texts.filter(text -> !text.isEmpty()).distinct().collect(Collectors.joining("; "));
-    }
+  private static String join(Stream<String> texts) {
+    return texts.filter(text -> !text.isEmpty()).distinct().collect(Collectors.joining("; "));
+  }
 
-    public boolean isError() {
-        return severity == Severity.ERROR;
-    }
+  public boolean isError() {
+    return severity == Severity.ERROR;
+  }
 
-    public Problem withCode(String newCode) {
-        return new Problem(newCode, severity, subject, message, fix);
-    }
+  public Problem withCode(String newCode) {
+    return new Problem(newCode, severity, subject, message, fix);
+  }
 
-    public Problem withSeverity(Severity newSeverity) {
-        return new Problem(code, newSeverity, subject, message, fix);
-    }
+  public Problem withSeverity(Severity newSeverity) {
+    return new Problem(code, newSeverity, subject, message, fix);
+  }
 
-    public Problem withSubject(String newSubject) {
-        return new Problem(code, severity, newSubject, message, fix);
-    }
+  public Problem withSubject(String newSubject) {
+    return new Problem(code, severity, newSubject, message, fix);
+  }
 
-    public Problem aboutNode(String name) {
-        return withSubject("nodes/" + name);
-    }
+  public Problem aboutNode(String name) {
+    return withSubject("nodes/" + name);
+  }
 
-    public Problem withMessage(String newMessage) {
-        return new Problem(code, severity, subject, newMessage, fix);
-    }
+  public Problem withMessage(String newMessage) {
+    return new Problem(code, severity, subject, newMessage, fix);
+  }
 
-    /** Returns a copy whose message starts with the given context. */
-    public Problem withPrefix(String prefix) {
-        return withMessage(prefix + message);
-    }
+  /** Returns a copy whose message starts with the given context. */
+  public Problem withPrefix(String prefix) {
+    return withMessage(prefix + message);
+  }
 
-    /** Returns this problem with the given fix if it has none of its own. */
-    public Problem withDefaultFix(String defaultFix) {
-        return fix.isEmpty() ? new Problem(code, severity, subject, message, defaultFix) : this;
-    }
+  /** Returns this problem with the given fix if it has none of its own. */
+  public Problem withDefaultFix(String defaultFix) {
+    return fix.isEmpty() ? new Problem(code, severity, subject, message, defaultFix) : this;
+  }
 
-    /**
-     * Returns the message and the fix as one line of at most the given length. A fix that does not
-     * fit is omitted, because it often contains a command, which must not be shown incomplete.
-     */
-    public String toLine(int maxLength) {
-        return TextTruncator.toLine(
-                toString().length() <= maxLength ? toString() : message, maxLength);
-    }
+  /**
+   * Returns the message and the fix as one line of at most the given length. A fix that does not
+   * fit is omitted, because it often contains a command, which must not be shown incomplete.
+   */
+  public String toLine(int maxLength) {
+    return TextTruncator.toLine(toString().length() <= maxLength ? toString() : message, maxLength);
+  }
 
-    @Override
-    public int compareTo(Problem other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(Problem other) {
+    return ORDER.compare(this, other);
+  }
 
-    /** Returns the message and the fix as one sentence. */
-    @Override
-    public String toString() {
-        return fix.isEmpty() ? message : message + "; " + fix;
-    }
+  /** Returns the message and the fix as one sentence. */
+  @Override
+  public String toString() {
+    return fix.isEmpty() ? message : message + "; " + fix;
+  }
 }

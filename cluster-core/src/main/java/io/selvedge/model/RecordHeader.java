@@ -10,34 +10,33 @@ package io.selvedge.model;
  *     later round omits it. 0 if no roster can delete the record.
  */
 public record RecordHeader(
-        RecordType type,
-        Subject subject,
-        RecordPublicKey writer,
-        Scope scope,
-        RecordVersion version,
-        long publication) {
-    public RecordHeader {
-        if (publication < 0) {
-            throw new IllegalArgumentException(
-                    "the publication number must be positive, or 0 for none");
-        }
+    RecordType type,
+    Subject subject,
+    RecordPublicKey writer,
+    Scope scope,
+    RecordVersion version,
+    long publication) {
+  public RecordHeader {
+    if (publication < 0) {
+      throw new IllegalArgumentException("the publication number must be positive, or 0 for none");
     }
+  }
 
-    /**
-     * Creates a header with publication number 0, for a record that is not deleted when it is
-     * missing from an authority's roster (list of live records).
-     */
-    public RecordHeader(
-            RecordType type,
-            Subject subject,
-            RecordPublicKey writer,
-            Scope scope,
-            RecordVersion version) {
-        this(type, subject, writer, scope, version, 0);
-    }
+  /**
+   * Creates a header with publication number 0, for a record that is not deleted when it is missing
+   * from an authority's roster (list of live records).
+   */
+  public RecordHeader(
+      RecordType type,
+      Subject subject,
+      RecordPublicKey writer,
+      Scope scope,
+      RecordVersion version) {
+    this(type, subject, writer, scope, version, 0);
+  }
 
-    /** Returns the slot, the key that all versions of this record share. */
-    public RecordSlot slot() {
-        return new RecordSlot(scope, type, subject, writer);
-    }
+  /** Returns the slot, the key that all versions of this record share. */
+  public RecordSlot slot() {
+    return new RecordSlot(scope, type, subject, writer);
+  }
 }

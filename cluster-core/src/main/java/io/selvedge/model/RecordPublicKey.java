@@ -8,28 +8,27 @@ package io.selvedge.model;
  * separate from the node's {@link IkeKey}.
  */
 public record RecordPublicKey(Bytes bytes) implements Comparable<RecordPublicKey> {
-    public RecordPublicKey {
-        if (bytes.size() != 32) {
-            throw new IllegalArgumentException(
-                    "an Ed25519 key must have 32 bytes, got " + bytes.size());
-        }
+  public RecordPublicKey {
+    if (bytes.size() != 32) {
+      throw new IllegalArgumentException("an Ed25519 key must have 32 bytes, got " + bytes.size());
     }
+  }
 
-    public static RecordPublicKey ofHex(String hex) {
-        return new RecordPublicKey(Bytes.ofHex(hex));
-    }
+  public static RecordPublicKey ofHex(String hex) {
+    return new RecordPublicKey(Bytes.ofHex(hex));
+  }
 
-    public String hex() {
-        return bytes.hex();
-    }
+  public String hex() {
+    return bytes.hex();
+  }
 
-    @Override
-    public int compareTo(RecordPublicKey other) {
-        return bytes.compareTo(other.bytes);
-    }
+  @Override
+  public int compareTo(RecordPublicKey other) {
+    return bytes.compareTo(other.bytes);
+  }
 
-    @Override
-    public String toString() {
-        return hex();
-    }
+  @Override
+  public String toString() {
+    return hex();
+  }
 }

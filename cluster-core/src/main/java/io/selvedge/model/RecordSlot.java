@@ -9,15 +9,15 @@ import java.util.Comparator;
  * highest version in a slot is stored.
  */
 public record RecordSlot(Scope scope, RecordType type, Subject subject, RecordPublicKey writer)
-        implements Comparable<RecordSlot> {
-    private static final Comparator<RecordSlot> ORDER =
-            Comparator.comparing(RecordSlot::scope)
-                    .thenComparing(RecordSlot::type)
-                    .thenComparing(RecordSlot::subject)
-                    .thenComparing(RecordSlot::writer);
+    implements Comparable<RecordSlot> {
+  private static final Comparator<RecordSlot> ORDER =
+      Comparator.comparing(RecordSlot::scope)
+          .thenComparing(RecordSlot::type)
+          .thenComparing(RecordSlot::subject)
+          .thenComparing(RecordSlot::writer);
 
-    @Override
-    public int compareTo(RecordSlot other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(RecordSlot other) {
+    return ORDER.compare(this, other);
+  }
 }

@@ -10,34 +10,33 @@ import java.util.Comparator;
  * continue, for example after the authority's journal is restored.
  */
 public record RecordVersion(long epoch, long sequence) implements Comparable<RecordVersion> {
-    private static final Comparator<RecordVersion> ORDER =
-            Comparator.comparingLong(RecordVersion::epoch)
-                    .thenComparingLong(RecordVersion::sequence);
+  private static final Comparator<RecordVersion> ORDER =
+      Comparator.comparingLong(RecordVersion::epoch).thenComparingLong(RecordVersion::sequence);
 
-    public RecordVersion {
-        if (epoch < 0 || sequence < 0) {
-            throw new IllegalArgumentException(
-                    "the epoch and sequence number of a version must not be negative");
-        }
+  public RecordVersion {
+    if (epoch < 0 || sequence < 0) {
+      throw new IllegalArgumentException(
+          "the epoch and sequence number of a version must not be negative");
     }
+  }
 
-    /**
-     * Returns the next version. If the sequence number would overflow, returns the first version of
-     * the next epoch.
-     */
-    public RecordVersion next() {
-        return sequence < Long.MAX_VALUE
-                ? new RecordVersion(epoch, sequence + 1)
-                : new RecordVersion(epoch + 1, 0);
-    }
+  /**
+   * Returns the next version. If the sequence number would overflow, returns the first version of
+   * the next epoch.
+   */
+  public RecordVersion next() {
+    return sequence < Long.MAX_VALUE
+        ? new RecordVersion(epoch, sequence + 1)
+        : new RecordVersion(epoch + 1, 0);
+  }
 
-    @Override
-    public int compareTo(RecordVersion other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(RecordVersion other) {
+    return ORDER.compare(this, other);
+  }
 
-    @Override
-    public String toString() {
-        return epoch + "." + sequence;
-    }
+  @Override
+  public String toString() {
+    return epoch + "." + sequence;
+  }
 }

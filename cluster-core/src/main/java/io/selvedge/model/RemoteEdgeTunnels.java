@@ -11,12 +11,12 @@ import java.util.SortedSet;
  * @param direct the remote edges, each as its cluster and its node name
  */
 public record RemoteEdgeTunnels(SortedSet<Subject> direct) implements Payload {
-    public RemoteEdgeTunnels {
-        direct = Immutable.sortedSet(direct);
-    }
+  public RemoteEdgeTunnels {
+    direct = Immutable.sortedSet(direct);
+  }
 
-    @Override
-    public RecordType type() {
-        return RecordType.REMOTE_EDGE_TUNNELS;
-    }
+  @Override
+  public RecordType type() {
+    return RecordType.REMOTE_EDGE_TUNNELS;
+  }
 }

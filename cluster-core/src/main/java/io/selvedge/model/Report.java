@@ -11,198 +11,198 @@ import org.jspecify.annotations.Nullable;
  * covers all their sequence numbers.
  */
 public sealed interface Report {
-    /** The priority of a report. Telemetry is dropped first when space runs out. */
-    enum Priority {
-        DECISION,
-        TELEMETRY
+  /** The priority of a report. Telemetry is dropped first when space runs out. */
+  enum Priority {
+    DECISION,
+    TELEMETRY
+  }
+
+  default Priority weight() {
+    return Priority.DECISION;
+  }
+
+  /** Returns the reason for the report, or null if its type has none. */
+  default @Nullable ReportCause cause() {
+    return null;
+  }
+
+  /** Returns how many sequence numbers this report uses. */
+  default long numbers() {
+    return 1;
+  }
+
+  /**
+   * Reports that the node process started. Reports that the previous process had not yet written to
+   * disk are lost.
+   */
+  record Started(ReportCause cause) implements Report {}
+
+  /**
+   * Reports that changed records resulted in a new plan for the node.
+   *
+   * @param added the number of resources and peers added to the plan
+   * @param removed the number of resources and peers removed from the plan
+   */
+  record PlanChanged(int added, int removed, ReportCause cause) implements Report {
+    public PlanChanged {
+      if (added < 0 || removed < 0) {
+        throw new IllegalArgumentException(
+            "the counts of added and removed items must not be negative");
+      }
     }
+  }
 
-    default Priority weight() {
-        return Priority.DECISION;
+  /** Reports a state change of a tunnel, as observed by one of its two nodes. */
+  record Tunnel(Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause)
+      implements Report {
+    @Override
+    public Priority weight() {
+      return stage == TunnelStage.REKEYED ? Priority.TELEMETRY : Priority.DECISION;
     }
+  }
 
-    /** Returns the reason for the report, or null if its type has none. */
-    default @Nullable ReportCause cause() {
-        return null;
-    }
+  /**
+   * Reports all planned peers of the node whose identifiers are within a range. The authority can
+   * conclude that a tunnel to any other peer in the range was removed, even if the report of the
+   * removal was lost. A long peer list is split into several independent inventories.
+   *
+   * @param after the exclusive lower bound of the range; null if unbounded
+   * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
+   *     peers}
+   */
+  record PlannedPeerRange(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
+      implements Report {
+    public static final int PEERS_MAX = 16;
 
-    /** Returns how many sequence numbers this report uses. */
-    default long numbers() {
-        return 1;
-    }
-
-    /**
-     * Reports that the node process started. Reports that the previous process had not yet written
-     * to disk are lost.
-     */
-    record Started(ReportCause cause) implements Report {}
-
-    /**
-     * Reports that changed records resulted in a new plan for the node.
-     *
-     * @param added the number of resources and peers added to the plan
-     * @param removed the number of resources and peers removed from the plan
-     */
-    record PlanChanged(int added, int removed, ReportCause cause) implements Report {
-        public PlanChanged {
-            if (added < 0 || removed < 0) {
-                throw new IllegalArgumentException(
-                        "the counts of added and removed items must not be negative");
-            }
-        }
-    }
-
-    /** Reports a state change of a tunnel, as observed by one of its two nodes. */
-    record Tunnel(Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause)
-            implements Report {
-        @Override
-        public Priority weight() {
-            return stage == TunnelStage.REKEYED ? Priority.TELEMETRY : Priority.DECISION;
-        }
-    }
-
-    /**
-     * Reports all planned peers of the node whose identifiers are within a range. The authority can
-     * conclude that a tunnel to any other peer in the range was removed, even if the report of the
-     * removal was lost. A long peer list is split into several independent inventories.
-     *
-     * @param after the exclusive lower bound of the range; null if unbounded
-     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
-     *     peers}
-     */
-    record PlannedPeerRange(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
-            implements Report {
-        public static final int PEERS_MAX = 16;
-
-        public PlannedPeerRange {
-            peers = Immutable.sortedSet(peers);
-            if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
-                throw new IllegalArgumentException(
-                        ("an inventory can list at most %d peers, and only the last"
-                                        + " inventory may be empty")
-                                .formatted(PEERS_MAX));
-            }
-        }
-
-        /**
-         * Returns whether the peer is within this inventory's range but not listed, and therefore
-         * not in the node's plan.
-         */
-        public boolean lacks(Subject peer) {
-            return (after == null || after.compareTo(peer) < 0)
-                    && (open || peer.compareTo(peers.last()) < 0)
-                    && !peers.contains(peer);
-        }
+    public PlannedPeerRange {
+      peers = Immutable.sortedSet(peers);
+      if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
+        throw new IllegalArgumentException(
+            ("an inventory can list at most %d peers, and only the last"
+                    + " inventory may be empty")
+                .formatted(PEERS_MAX));
+      }
     }
 
     /**
-     * Reports a change in health.
-     *
-     * @param peer the peer whose tunnel has changed, or null for the health of the node itself
+     * Returns whether the peer is within this inventory's range but not listed, and therefore not
+     * in the node's plan.
      */
-    record Health(@Nullable Subject peer, HealthChange change) implements Report {}
+    public boolean lacks(Subject peer) {
+      return (after == null || after.compareTo(peer) < 0)
+          && (open || peer.compareTo(peers.last()) < 0)
+          && !peers.contains(peer);
+    }
+  }
 
-    /** The lifecycle events of a tunnel. */
-    enum TunnelStage {
-        PLANNED,
-        /** The direct tunnel to the peer is healthy, so traffic needs no relay. */
-        ESTABLISHED,
-        /** Traffic to the peer flows through the relay. */
-        RELAYED,
-        /** No path to the peer is healthy. */
-        LOST,
-        /** Traffic switched to another path, or the peer's address changed. */
-        MOVED,
-        REKEYED,
-        /** The peer or this node rejected the tunnel. */
-        REFUSED,
-        /** The tunnel was removed from the plan. */
-        REMOVED
+  /**
+   * Reports a change in health.
+   *
+   * @param peer the peer whose tunnel has changed, or null for the health of the node itself
+   */
+  record Health(@Nullable Subject peer, HealthChange change) implements Report {}
+
+  /** The lifecycle events of a tunnel. */
+  enum TunnelStage {
+    PLANNED,
+    /** The direct tunnel to the peer is healthy, so traffic needs no relay. */
+    ESTABLISHED,
+    /** Traffic to the peer flows through the relay. */
+    RELAYED,
+    /** No path to the peer is healthy. */
+    LOST,
+    /** Traffic switched to another path, or the peer's address changed. */
+    MOVED,
+    REKEYED,
+    /** The peer or this node rejected the tunnel. */
+    REFUSED,
+    /** The tunnel was removed from the plan. */
+    REMOVED
+  }
+
+  /** The path that packets to the peer take after the reported event. */
+  enum PathKind {
+    DIRECT,
+    LAN,
+    RELAY,
+    NONE
+  }
+
+  /**
+   * Reports that the node rejected a record or datagram that it received.
+   *
+   * @param from the address or subject of the sender
+   * @param times the number of occurrences since the same rejection was last reported
+   */
+  record RecordRejected(String from, int times, ReportCause cause) implements Report {
+    public RecordRejected {
+      if (times < 1 || from.length() > ReportCause.TEXT_MAX) {
+        throw new IllegalArgumentException(
+            "a rejection report needs a count of at least 1 and a sender name"
+                + " within the length limit");
+      }
     }
 
-    /** The path that packets to the peer take after the reported event. */
-    enum PathKind {
-        DIRECT,
-        LAN,
-        RELAY,
-        NONE
+    @Override
+    public Priority weight() {
+      return Priority.TELEMETRY;
+    }
+  }
+
+  /**
+   * Reports that something else modified the host's configuration and that the node restored it to
+   * match the plan.
+   */
+  record DriftRepaired(String driver, int operations, ReportCause cause) implements Report {
+    public DriftRepaired {
+      if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
+        throw new IllegalArgumentException(
+            "a drift report needs at least 1 operation and a driver name within"
+                + " the length limit");
+      }
+    }
+  }
+
+  /**
+   * Reports that a fault occurred on the node's host, or that it was resolved.
+   *
+   * @param component the node component that reports the fault
+   * @param resolved whether the fault has been resolved
+   * @param cause the description of the fault
+   */
+  record Fault(String component, boolean resolved, ReportCause cause) implements Report {
+    public Fault {
+      if (component.isBlank() || component.length() > ReportCause.TEXT_MAX) {
+        throw new IllegalArgumentException(
+            "a fault report needs a non-blank component name within the length limit");
+      }
+    }
+  }
+
+  /**
+   * A placeholder for reports that were dropped or lost and will never be delivered.
+   *
+   * @param numbers the number of missing reports; after a disk loss, the number known to be lost,
+   *     or 1
+   * @param since a time at or before the first missing report
+   */
+  record LostReportsPlaceholder(LossCause reason, long numbers, HybridTimestamp since)
+      implements Report {
+    public LostReportsPlaceholder {
+      if (numbers < 1) {
+        throw new IllegalArgumentException("a gap must cover at least one sequence number");
+      }
     }
 
-    /**
-     * Reports that the node rejected a record or datagram that it received.
-     *
-     * @param from the address or subject of the sender
-     * @param times the number of occurrences since the same rejection was last reported
-     */
-    record RecordRejected(String from, int times, ReportCause cause) implements Report {
-        public RecordRejected {
-            if (times < 1 || from.length() > ReportCause.TEXT_MAX) {
-                throw new IllegalArgumentException(
-                        "a rejection report needs a count of at least 1 and a sender name"
-                                + " within the length limit");
-            }
-        }
-
-        @Override
-        public Priority weight() {
-            return Priority.TELEMETRY;
-        }
+    /** The reason why the node lost the reports that a gap covers. */
+    public enum LossCause {
+      /** The outbox was full, and other reports had higher priority. */
+      NO_ROOM,
+      /** The disk was new, a crash left a partial write, or the data was corrupt. */
+      DISK
     }
+  }
 
-    /**
-     * Reports that something else modified the host's configuration and that the node restored it
-     * to match the plan.
-     */
-    record DriftRepaired(String driver, int operations, ReportCause cause) implements Report {
-        public DriftRepaired {
-            if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
-                throw new IllegalArgumentException(
-                        "a drift report needs at least 1 operation and a driver name within"
-                                + " the length limit");
-            }
-        }
-    }
-
-    /**
-     * Reports that a fault occurred on the node's host, or that it was resolved.
-     *
-     * @param component the node component that reports the fault
-     * @param resolved whether the fault has been resolved
-     * @param cause the description of the fault
-     */
-    record Fault(String component, boolean resolved, ReportCause cause) implements Report {
-        public Fault {
-            if (component.isBlank() || component.length() > ReportCause.TEXT_MAX) {
-                throw new IllegalArgumentException(
-                        "a fault report needs a non-blank component name within the length limit");
-            }
-        }
-    }
-
-    /**
-     * A placeholder for reports that were dropped or lost and will never be delivered.
-     *
-     * @param numbers the number of missing reports; after a disk loss, the number known to be lost,
-     *     or 1
-     * @param since a time at or before the first missing report
-     */
-    record LostReportsPlaceholder(LossCause reason, long numbers, HybridTimestamp since)
-            implements Report {
-        public LostReportsPlaceholder {
-            if (numbers < 1) {
-                throw new IllegalArgumentException("a gap must cover at least one sequence number");
-            }
-        }
-
-        /** The reason why the node lost the reports that a gap covers. */
-        public enum LossCause {
-            /** The outbox was full, and other reports had higher priority. */
-            NO_ROOM,
-            /** The disk was new, a crash left a partial write, or the data was corrupt. */
-            DISK
-        }
-    }
-
-    /** A report of a type from a newer version, preserved as raw bytes. */
-    record Unknown(Bytes raw) implements Report {}
+  /** A report of a type from a newer version, preserved as raw bytes. */
+  record Unknown(Bytes raw) implements Report {}
 }

@@ -13,55 +13,54 @@ import java.util.List;
  *     startup, rather than a change that has just happened
  */
 public record ReportCause(String rule, List<String> records, boolean preexisting) {
-    public static final int TEXT_MAX = 240;
-    public static final int RECORDS_MAX = 4;
+  public static final int TEXT_MAX = 240;
+  public static final int RECORDS_MAX = 4;
 
-    public ReportCause {
-        records = List.copyOf(records);
-        if (records.size() > RECORDS_MAX) {
-            throw new IllegalArgumentException(
-                    "a cause can refer to at most %d records".formatted(RECORDS_MAX));
-        }
-        check(rule);
-        records.forEach(ReportCause::check);
+  public ReportCause {
+    records = List.copyOf(records);
+    if (records.size() > RECORDS_MAX) {
+      throw new IllegalArgumentException(
+          "a cause can refer to at most %d records".formatted(RECORDS_MAX));
     }
+    check(rule);
+    records.forEach(ReportCause::check);
+  }
 
-    /**
-     * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX}
-     * records.
-     */
-    public static ReportCause of(String rule, List<String> records) {
-        return new ReportCause(
-                truncate(rule),
-                records.stream().limit(RECORDS_MAX).map(ReportCause::truncate).toList(),
-                false);
-    }
+  /**
+   * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX}
+   * records.
+   */
+  public static ReportCause of(String rule, List<String> records) {
+    return new ReportCause(
+        truncate(rule),
+        records.stream().limit(RECORDS_MAX).map(ReportCause::truncate).toList(),
+        false);
+  }
 
-    public static ReportCause of(String rule) {
-        return of(rule, List.of());
-    }
+  public static ReportCause of(String rule) {
+    return of(rule, List.of());
+  }
 
-    public ReportCause asPreexisting() {
-        return new ReportCause(rule, records, true);
-    }
+  public ReportCause asPreexisting() {
+    return new ReportCause(rule, records, true);
+  }
 
-    /**
-     * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was
-     * longer.
-     */
-    public static String truncate(String text) {
-        return TextTruncator.truncate(text, TEXT_MAX);
-    }
+  /**
+   * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was longer.
+   */
+  public static String truncate(String text) {
+    return TextTruncator.truncate(text, TEXT_MAX);
+  }
 
-    private static void check(String text) {
-        if (text.length() > TEXT_MAX) {
-            throw new IllegalArgumentException(
-                    "the text of a cause must not exceed %d characters".formatted(TEXT_MAX));
-        }
+  private static void check(String text) {
+    if (text.length() > TEXT_MAX) {
+      throw new IllegalArgumentException(
+          "the text of a cause must not exceed %d characters".formatted(TEXT_MAX));
     }
+  }
 
-    @Override
-    public String toString() {
-        return records.isEmpty() ? rule : rule + " (" + String.join(", ", records) + ")";
-    }
+  @Override
+  public String toString() {
+    return records.isEmpty() ? rule : rule + " (" + String.join(", ", records) + ")";
+  }
 }

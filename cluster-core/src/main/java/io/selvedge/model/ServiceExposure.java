@@ -22,41 +22,41 @@ import java.util.TreeSet;
  * @param notes the reasons why the authority left out parts of the Service, for diagnostics
  */
 public record ServiceExposure(
-        SortedSet<IpAddress> externalIps,
-        SortedSet<IpAddress> loadBalancerIps,
-        SortedSet<IpAddress> proxyIps,
-        SortedSet<Cidr> sourceRanges,
-        int healthCheckNodePort,
-        SortedSet<String> skipped,
-        List<String> notes) {
-    public static final ServiceExposure NONE =
-            new ServiceExposure(
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    0,
-                    new TreeSet<>(),
-                    List.of());
+    SortedSet<IpAddress> externalIps,
+    SortedSet<IpAddress> loadBalancerIps,
+    SortedSet<IpAddress> proxyIps,
+    SortedSet<Cidr> sourceRanges,
+    int healthCheckNodePort,
+    SortedSet<String> skipped,
+    List<String> notes) {
+  public static final ServiceExposure NONE =
+      new ServiceExposure(
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeSet<>(),
+          0,
+          new TreeSet<>(),
+          List.of());
 
-    public ServiceExposure {
-        externalIps = Immutable.sortedSet(externalIps);
-        loadBalancerIps = Immutable.sortedSet(loadBalancerIps);
-        proxyIps = Immutable.sortedSet(proxyIps);
-        sourceRanges = Collections.unmodifiableSortedSet(Cidr.merged(sourceRanges));
-        skipped = Immutable.sortedSet(skipped);
-        notes = List.copyOf(notes);
-    }
+  public ServiceExposure {
+    externalIps = Immutable.sortedSet(externalIps);
+    loadBalancerIps = Immutable.sortedSet(loadBalancerIps);
+    proxyIps = Immutable.sortedSet(proxyIps);
+    sourceRanges = Collections.unmodifiableSortedSet(Cidr.merged(sourceRanges));
+    skipped = Immutable.sortedSet(skipped);
+    notes = List.copyOf(notes);
+  }
 
-    /** Returns the external addresses, which are the external IPs and the load balancer VIPs. */
-    public SortedSet<IpAddress> addresses() {
-        var all = new TreeSet<>(externalIps);
-        all.addAll(loadBalancerIps);
-        return all;
-    }
+  /** Returns the external addresses, which are the external IPs and the load balancer VIPs. */
+  public SortedSet<IpAddress> addresses() {
+    var all = new TreeSet<>(externalIps);
+    all.addAll(loadBalancerIps);
+    return all;
+  }
 
-    /** Returns the text that identifies one port at one address. */
-    public static String key(IpAddress address, String protocol, int port) {
-        return (address.isV6() ? "[" + address + "]" : address) + ":" + port + "/" + protocol;
-    }
+  /** Returns the text that identifies one port at one address. */
+  public static String key(IpAddress address, String protocol, int port) {
+    return (address.isV6() ? "[" + address + "]" : address) + ":" + port + "/" + protocol;
+  }
 }

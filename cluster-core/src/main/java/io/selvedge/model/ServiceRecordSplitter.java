@@ -27,182 +27,178 @@ import org.jspecify.annotations.Nullable;
  * that has only some of the updated parts still has a nearly complete service.
  */
 public final class ServiceRecordSplitter {
-    /** The maximum number of pods in the first part. */
-    private static final int FIRST_PART_PODS = 40;
+  /** The maximum number of pods in the first part. */
+  private static final int FIRST_PART_PODS = 40;
 
-    /** The maximum estimated size of a part in bytes. The estimates are upper bounds. */
-    private static final int MAX_PART_BYTES = 12_000;
+  /** The maximum estimated size of a part in bytes. The estimates are upper bounds. */
+  private static final int MAX_PART_BYTES = 12_000;
 
-    private static final int POD_PARTS = 63;
-    private static final String SUBJECT_PREFIX = "service:";
+  private static final int POD_PARTS = 63;
+  private static final String SUBJECT_PREFIX = "service:";
 
-    private ServiceRecordSplitter() {}
+  private ServiceRecordSplitter() {}
 
-    /** Returns the name of the service that a part belongs to. */
-    public static String serviceOf(String part) {
-        int number = part.indexOf('#');
-        return number < 0 ? part : part.substring(0, number);
+  /** Returns the name of the service that a part belongs to. */
+  public static String serviceOf(String part) {
+    int number = part.indexOf('#');
+    return number < 0 ? part : part.substring(0, number);
+  }
+
+  /** Returns the prefix of the names of a service's parts, except for the first part. */
+  public static String partPrefix(String service) {
+    return service + "#";
+  }
+
+  /** Returns the record subject for a service part. */
+  public static Subject subject(String cluster, String part) {
+    return new Subject(cluster, SUBJECT_PREFIX + part);
+  }
+
+  /**
+   * Returns the name of the service part for a record subject, or null if the subject is not a
+   * service part.
+   */
+  public static @Nullable String of(Subject subject) {
+    return subject.uid().startsWith(SUBJECT_PREFIX)
+        ? subject.uid().substring(SUBJECT_PREFIX.length())
+        : null;
+  }
+
+  /** Returns the parts of a service by name. A small service is its own only part. */
+  public static Map<String, ServiceIntent> split(String id, ServiceIntent whole) {
+    var spec = whole.spec();
+    int remaining = MAX_PART_BYTES - settingsSize(spec);
+    var firstPorts = new TreeSet<Port>();
+    var otherPorts = new ArrayList<Port>();
+    for (var port : spec.ports()) {
+      if (otherPorts.isEmpty() && size(port) <= remaining) {
+        remaining -= size(port);
+        firstPorts.add(port);
+      } else {
+        otherPorts.add(port);
+      }
     }
-
-    /** Returns the prefix of the names of a service's parts, except for the first part. */
-    public static String partPrefix(String service) {
-        return service + "#";
-    }
-
-    /** Returns the record subject for a service part. */
-    public static Subject subject(String cluster, String part) {
-        return new Subject(cluster, SUBJECT_PREFIX + part);
-    }
-
-    /**
-     * Returns the name of the service part for a record subject, or null if the subject is not a
-     * service part.
-     */
-    public static @Nullable String of(Subject subject) {
-        return subject.uid().startsWith(SUBJECT_PREFIX)
-                ? subject.uid().substring(SUBJECT_PREFIX.length())
-                : null;
-    }
-
-    /** Returns the parts of a service by name. A small service is its own only part. */
-    public static Map<String, ServiceIntent> split(String id, ServiceIntent whole) {
-        var spec = whole.spec();
-        int remaining = MAX_PART_BYTES - settingsSize(spec);
-        var firstPorts = new TreeSet<Port>();
-        var otherPorts = new ArrayList<Port>();
-        for (var port : spec.ports()) {
-            if (otherPorts.isEmpty() && size(port) <= remaining) {
-                remaining -= size(port);
-                firstPorts.add(port);
-            } else {
-                otherPorts.add(port);
-            }
+    var firstPods = new ArrayList<PodWithHash>();
+    var otherPods = new TreeMap<Integer, List<PodWithHash>>();
+    for (var node : whole.podsByNode().entrySet()) {
+      for (var pod : node.getValue()) {
+        var placed = new PodWithHash(node.getKey(), pod);
+        remaining -= placed.size();
+        if (firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
+          firstPods.add(placed);
+        } else {
+          otherPods
+              .computeIfAbsent(1 + Math.floorMod(placed.hash(), POD_PARTS), _ -> new ArrayList<>())
+              .add(placed);
         }
-        var firstPods = new ArrayList<PodWithHash>();
-        var otherPods = new TreeMap<Integer, List<PodWithHash>>();
-        for (var node : whole.podsByNode().entrySet()) {
-            for (var pod : node.getValue()) {
-                var placed = new PodWithHash(node.getKey(), pod);
-                remaining -= placed.size();
-                if (firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
-                    firstPods.add(placed);
-                } else {
-                    otherPods
-                            .computeIfAbsent(
-                                    1 + Math.floorMod(placed.hash(), POD_PARTS),
-                                    _ -> new ArrayList<>())
-                            .add(placed);
-                }
-            }
-        }
-        if (otherPorts.isEmpty() && otherPods.isEmpty()) {
-            return Map.of(id, whole);
-        }
-        var parts = new TreeMap<String, ServiceIntent>();
-        parts.put(id, part(spec, firstPorts, firstPods));
-        var bare =
-                ServiceSpec.tombstone(spec.namespace(), spec.name())
-                        .withFrontend(spec.clusterIps(), new TreeSet<>());
-        int capacity = MAX_PART_BYTES - settingsSize(bare);
-        new HashSplitter<Port>(
-                        capacity,
-                        ServiceRecordSplitter::size,
-                        Port::port,
-                        (name, ports) -> parts.put(name, part(bare, ports, List.of())))
-                .place(id + "#ports", otherPorts, 0);
-        var pods =
-                new HashSplitter<PodWithHash>(
-                        capacity,
-                        PodWithHash::size,
-                        PodWithHash::hash,
-                        (name, some) -> parts.put(name, part(bare, List.of(), some)));
-        otherPods.forEach((number, some) -> pods.place(id + "#" + number, some, 0));
-        return parts;
+      }
+    }
+    if (otherPorts.isEmpty() && otherPods.isEmpty()) {
+      return Map.of(id, whole);
+    }
+    var parts = new TreeMap<String, ServiceIntent>();
+    parts.put(id, part(spec, firstPorts, firstPods));
+    var bare =
+        ServiceSpec.tombstone(spec.namespace(), spec.name())
+            .withFrontend(spec.clusterIps(), new TreeSet<>());
+    int capacity = MAX_PART_BYTES - settingsSize(bare);
+    new HashSplitter<Port>(
+            capacity,
+            ServiceRecordSplitter::size,
+            Port::port,
+            (name, ports) -> parts.put(name, part(bare, ports, List.of())))
+        .place(id + "#ports", otherPorts, 0);
+    var pods =
+        new HashSplitter<PodWithHash>(
+            capacity,
+            PodWithHash::size,
+            PodWithHash::hash,
+            (name, some) -> parts.put(name, part(bare, List.of(), some)));
+    otherPods.forEach((number, some) -> pods.place(id + "#" + number, some, 0));
+    return parts;
+  }
+
+  private static ServiceIntent part(
+      ServiceSpec spec, Collection<Port> ports, List<PodWithHash> pods) {
+    var byNode = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+    pods.forEach(each -> byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
+    return new ServiceIntent(spec.withFrontend(spec.clusterIps(), new TreeSet<>(ports)), byNode);
+  }
+
+  /** Halves a list by the bits of each item's hash until every half fits into a part. */
+  private record HashSplitter<T>(
+      int capacity,
+      ToIntFunction<T> size,
+      ToIntFunction<T> hash,
+      BiConsumer<String, List<T>> parts) {
+    void place(String name, List<T> items, int bit) {
+      if (items.size() > 1
+          && bit < Integer.SIZE
+          && items.stream().mapToInt(size).sum() > capacity) {
+        items.stream()
+            .collect(Collectors.groupingBy(each -> (hash.applyAsInt(each) >>> bit) & 1))
+            .forEach((half, some) -> place(name + "." + half, some, bit + 1));
+      } else if (!items.isEmpty()) {
+        parts.accept(name, items);
+      }
+    }
+  }
+
+  private record PodWithHash(String node, ServiceSpec.Pod pod) {
+    int hash() {
+      return Objects.hash(node, pod.name(), String.valueOf(pod.address()));
     }
 
-    private static ServiceIntent part(
-            ServiceSpec spec, Collection<Port> ports, List<PodWithHash> pods) {
-        var byNode = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
-        pods.forEach(
-                each -> byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
-        return new ServiceIntent(
-                spec.withFrontend(spec.clusterIps(), new TreeSet<>(ports)), byNode);
+    /** Estimates the encoded size in bytes, including the address and the node's id. */
+    int size() {
+      var attributes = pod.attributes();
+      return 130
+          + pod.name().length()
+          + attributes.zone().length()
+          + attributes.hostname().length()
+          + textSize(attributes.forNodes(), 3)
+          + textSize(attributes.forZones(), 3)
+          + textSize(attributes.targets().keySet(), 8);
     }
+  }
 
-    /** Halves a list by the bits of each item's hash until every half fits into a part. */
-    private record HashSplitter<T>(
-            int capacity,
-            ToIntFunction<T> size,
-            ToIntFunction<T> hash,
-            BiConsumer<String, List<T>> parts) {
-        void place(String name, List<T> items, int bit) {
-            if (items.size() > 1
-                    && bit < Integer.SIZE
-                    && items.stream().mapToInt(size).sum() > capacity) {
-                items.stream()
-                        .collect(Collectors.groupingBy(each -> (hash.applyAsInt(each) >>> bit) & 1))
-                        .forEach((half, some) -> place(name + "." + half, some, bit + 1));
-            } else if (!items.isEmpty()) {
-                parts.accept(name, items);
-            }
-        }
+  private static int size(Port port) {
+    return 22 + port.name().length();
+  }
+
+  private static int size(ServiceExportSettings export) {
+    return 200
+        + ServiceExportSettings.size(export.labels())
+        + ServiceExportSettings.size(export.annotations())
+        + ServiceExportSettings.size(export.appProtocols());
+  }
+
+  /** Estimates the encoded size in bytes of a service without its ports and pods. */
+  private static int settingsSize(ServiceSpec spec) {
+    var options = spec.options();
+    var exposure = spec.exposure();
+    int addresses =
+        exposure.externalIps().size()
+            + exposure.loadBalancerIps().size()
+            + exposure.proxyIps().size();
+    var export = options.export();
+    return 128
+        + (export == null ? 0 : size(export))
+        + spec.id().length()
+        + options.externalName().length()
+        + textSize(options.selector().keySet(), 3)
+        + textSize(options.selector().values(), 3)
+        + 19 * addresses
+        + 24 * exposure.sourceRanges().size()
+        + textSize(exposure.skipped(), 3)
+        + textSize(exposure.notes(), 4);
+  }
+
+  private static int textSize(Collection<String> texts, int overhead) {
+    int size = 0;
+    for (var text : texts) {
+      size += text.length() + overhead;
     }
-
-    private record PodWithHash(String node, ServiceSpec.Pod pod) {
-        int hash() {
-            return Objects.hash(node, pod.name(), String.valueOf(pod.address()));
-        }
-
-        /** Estimates the encoded size in bytes, including the address and the node's id. */
-        int size() {
-            var attributes = pod.attributes();
-            return 130
-                    + pod.name().length()
-                    + attributes.zone().length()
-                    + attributes.hostname().length()
-                    + textSize(attributes.forNodes(), 3)
-                    + textSize(attributes.forZones(), 3)
-                    + textSize(attributes.targets().keySet(), 8);
-        }
-    }
-
-    private static int size(Port port) {
-        return 22 + port.name().length();
-    }
-
-    private static int size(ServiceExportSettings export) {
-        return 200
-                + ServiceExportSettings.size(export.labels())
-                + ServiceExportSettings.size(export.annotations())
-                + ServiceExportSettings.size(export.appProtocols());
-    }
-
-    /** Estimates the encoded size in bytes of a service without its ports and pods. */
-    private static int settingsSize(ServiceSpec spec) {
-        var options = spec.options();
-        var exposure = spec.exposure();
-        int addresses =
-                exposure.externalIps().size()
-                        + exposure.loadBalancerIps().size()
-                        + exposure.proxyIps().size();
-        var export = options.export();
-        return 128
-                + (export == null ? 0 : size(export))
-                + spec.id().length()
-                + options.externalName().length()
-                + textSize(options.selector().keySet(), 3)
-                + textSize(options.selector().values(), 3)
-                + 19 * addresses
-                + 24 * exposure.sourceRanges().size()
-                + textSize(exposure.skipped(), 3)
-                + textSize(exposure.notes(), 4);
-    }
-
-    private static int textSize(Collection<String> texts, int overhead) {
-        int size = 0;
-        for (var text : texts) {
-            size += text.length() + overhead;
-        }
-        return size;
-    }
+    return size;
+  }
 }

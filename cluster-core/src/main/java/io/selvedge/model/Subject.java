@@ -7,30 +7,29 @@ package io.selvedge.model;
  * whereas its name is an attribute of its grant.
  */
 public record Subject(String cluster, String uid) implements Comparable<Subject> {
-    public Subject {
-        if (cluster.isEmpty() || uid.isEmpty() || cluster.indexOf('/') >= 0) {
-            throw new IllegalArgumentException(
-                    "a subject needs a non-empty cluster name without '/' and a non-empty UID");
-        }
+  public Subject {
+    if (cluster.isEmpty() || uid.isEmpty() || cluster.indexOf('/') >= 0) {
+      throw new IllegalArgumentException(
+          "a subject needs a non-empty cluster name without '/' and a non-empty UID");
     }
+  }
 
-    public static Subject parse(String text) {
-        int slash = text.indexOf('/');
-        if (slash < 0) {
-            throw new IllegalArgumentException(
-                    "invalid subject '" + text + "': expected cluster/uid");
-        }
-        return new Subject(text.substring(0, slash), text.substring(slash + 1));
+  public static Subject parse(String text) {
+    int slash = text.indexOf('/');
+    if (slash < 0) {
+      throw new IllegalArgumentException("invalid subject '" + text + "': expected cluster/uid");
     }
+    return new Subject(text.substring(0, slash), text.substring(slash + 1));
+  }
 
-    @Override
-    public int compareTo(Subject other) {
-        int byCluster = cluster.compareTo(other.cluster);
-        return byCluster != 0 ? byCluster : uid.compareTo(other.uid);
-    }
+  @Override
+  public int compareTo(Subject other) {
+    int byCluster = cluster.compareTo(other.cluster);
+    return byCluster != 0 ? byCluster : uid.compareTo(other.uid);
+  }
 
-    @Override
-    public String toString() {
-        return cluster + "/" + uid;
-    }
+  @Override
+  public String toString() {
+    return cluster + "/" + uid;
+  }
 }

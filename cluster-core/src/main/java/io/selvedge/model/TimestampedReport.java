@@ -13,7 +13,7 @@ import java.time.temporal.ChronoUnit;
  *     from the node
  */
 public record TimestampedReport(Instant at, HybridTimestamp hlc, Report report) {
-    public TimestampedReport {
-        at = at.truncatedTo(ChronoUnit.MILLIS);
-    }
+  public TimestampedReport {
+    at = at.truncatedTo(ChronoUnit.MILLIS);
+  }
 }

@@ -4,7 +4,7 @@ package io.selvedge.model;
 
 /** A transport protocol whose ports a network policy can select. */
 public enum TransportProtocol {
-    TCP,
-    UDP,
-    SCTP
+  TCP,
+  UDP,
+  SCTP
 }

@@ -22,113 +22,112 @@ import java.util.stream.Stream;
  * peers are always active. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class ActivePeers {
-    /**
-     * The number of peers that are active even while they are offline. Their diagnoses find the
-     * causes on this host that stop all peers.
-     */
-    static final int ALWAYS_ACTIVE = 32;
+  /**
+   * The number of peers that are active even while they are offline. Their diagnoses find the
+   * causes on this host that stop all peers.
+   */
+  static final int ALWAYS_ACTIVE = 32;
 
-    /** The number of peers by which the rotation advances in each round. */
-    static final int ROTATED_PER_ROUND = 32;
+  /** The number of peers by which the rotation advances in each round. */
+  static final int ROTATED_PER_ROUND = 32;
 
-    /**
-     * The time for which a peer stays active without a tunnel, which suffices to report the outage.
-     */
-    static final long LINGER_MILLIS = 20_000;
+  /**
+   * The time for which a peer stays active without a tunnel, which suffices to report the outage.
+   */
+  static final long LINGER_MILLIS = 20_000;
 
-    /** A node that was created again can briefly have the name of its predecessor. */
-    private final Map<String, Set<Subject>> byName = new HashMap<>();
+  /** A node that was created again can briefly have the name of its predecessor. */
+  private final Map<String, Set<Subject>> byName = new HashMap<>();
 
-    private final Set<Subject> initiated = new HashSet<>();
-    private final Map<Subject, Long> connectedAt = new HashMap<>();
+  private final Set<Subject> initiated = new HashSet<>();
+  private final Map<Subject, Long> connectedAt = new HashMap<>();
 
-    /** The peers that have changed or become inactive since the last round. */
-    private final Set<Subject> due = new HashSet<>();
+  /** The peers that have changed or become inactive since the last round. */
+  private final Set<Subject> due = new HashSet<>();
 
-    private final List<PeerPlan> removed = new ArrayList<>();
-    private PersistentSortedMap<Subject, PeerPlan> all = PersistentSortedMap.empty();
-    private PersistentSortedMap<Subject, PeerPlan> active = PersistentSortedMap.empty();
-    private int rotation;
+  private final List<PeerPlan> removed = new ArrayList<>();
+  private PersistentSortedMap<Subject, PeerPlan> all = PersistentSortedMap.empty();
+  private PersistentSortedMap<Subject, PeerPlan> active = PersistentSortedMap.empty();
+  private int rotation;
 
-    /**
-     * The peers to examine in one round.
-     *
-     * @param examined the active peers, and the inactive peers that are due
-     * @param removed the peers that have left the plan or changed their name since the last round
-     */
-    public record Round(PersistentSortedMap<Subject, PeerPlan> examined, List<PeerPlan> removed) {}
+  /**
+   * The peers to examine in one round.
+   *
+   * @param examined the active peers, and the inactive peers that are due
+   * @param removed the peers that have left the plan or changed their name since the last round
+   */
+  public record Round(PersistentSortedMap<Subject, PeerPlan> examined, List<PeerPlan> removed) {}
 
-    /**
-     * Returns the active peers, as the same object until they change.
-     *
-     * @param connected the names of the peers that have an IKE SA
-     */
-    public PersistentSortedMap<Subject, PeerPlan> update(
-            PersistentSortedMap<Subject, PeerPlan> planned, Stream<String> connected, long now) {
-        for (var subject : planned.changedKeys(all)) {
-            var before = all.get(subject);
-            var peer = planned.get(subject);
-            initiated.remove(subject);
-            if (before != null && (peer == null || !peer.name().equals(before.name()))) {
-                byName.computeIfPresent(
-                        before.name(),
-                        (_, named) -> named.remove(subject) && named.isEmpty() ? null : named);
-                removed.add(before);
-                examine(before.name());
-            }
-            if (peer != null) {
-                byName.computeIfAbsent(peer.name(), _ -> HashSet.newHashSet(1)).add(subject);
-                due.add(subject);
-                if (!isAwaited(peer)) {
-                    initiated.add(subject);
-                }
-            }
+  /**
+   * Returns the active peers, as the same object until they change.
+   *
+   * @param connected the names of the peers that have an IKE SA
+   */
+  public PersistentSortedMap<Subject, PeerPlan> update(
+      PersistentSortedMap<Subject, PeerPlan> planned, Stream<String> connected, long now) {
+    for (var subject : planned.changedKeys(all)) {
+      var before = all.get(subject);
+      var peer = planned.get(subject);
+      initiated.remove(subject);
+      if (before != null && (peer == null || !peer.name().equals(before.name()))) {
+        byName.computeIfPresent(
+            before.name(), (_, named) -> named.remove(subject) && named.isEmpty() ? null : named);
+        removed.add(before);
+        examine(before.name());
+      }
+      if (peer != null) {
+        byName.computeIfAbsent(peer.name(), _ -> HashSet.newHashSet(1)).add(subject);
+        due.add(subject);
+        if (!isAwaited(peer)) {
+          initiated.add(subject);
         }
-        all = planned;
-        connected
-                .flatMap(name -> byName.getOrDefault(name, Set.of()).stream())
-                .forEach(peer -> connectedAt.put(peer, now));
-        connectedAt.values().removeIf(at -> now - at > LINGER_MILLIS);
-        var selected = new HashSet<>(initiated);
-        selected.addAll(connectedAt.keySet());
-        all.keySet().stream().limit(ALWAYS_ACTIVE).forEach(selected::add);
-        for (var subject : active.keySet()) {
-            if (!selected.contains(subject)) {
-                active = active.with(subject, null);
-                due.add(subject);
-            }
-        }
-        selected.forEach(subject -> active = active.with(subject, all.get(subject)));
-        return active;
+      }
     }
+    all = planned;
+    connected
+        .flatMap(name -> byName.getOrDefault(name, Set.of()).stream())
+        .forEach(peer -> connectedAt.put(peer, now));
+    connectedAt.values().removeIf(at -> now - at > LINGER_MILLIS);
+    var selected = new HashSet<>(initiated);
+    selected.addAll(connectedAt.keySet());
+    all.keySet().stream().limit(ALWAYS_ACTIVE).forEach(selected::add);
+    for (var subject : active.keySet()) {
+      if (!selected.contains(subject)) {
+        active = active.with(subject, null);
+        due.add(subject);
+      }
+    }
+    selected.forEach(subject -> active = active.with(subject, all.get(subject)));
+    return active;
+  }
 
-    /** Makes the next round examine a peer. */
-    public void examine(String name) {
-        due.addAll(byName.getOrDefault(name, Set.of()));
-    }
+  /** Makes the next round examine a peer. */
+  public void examine(String name) {
+    due.addAll(byName.getOrDefault(name, Set.of()));
+  }
 
-    /** Starts a round with the result of the last {@link #update}. */
-    public Round nextRound() {
-        var examined = active;
-        for (var subject : due) {
-            examined = examined.with(subject, all.get(subject));
-        }
-        for (int i = 0; i < ROTATED_PER_ROUND && active.size() < all.size(); i++) {
-            rotation = (rotation + 1) % all.size();
-            var peer = all.valueAt(rotation);
-            examined = examined.with(peer.peer(), peer);
-        }
-        var round = new Round(examined, List.copyOf(removed));
-        due.clear();
-        removed.clear();
-        return round;
+  /** Starts a round with the result of the last {@link #update}. */
+  public Round nextRound() {
+    var examined = active;
+    for (var subject : due) {
+      examined = examined.with(subject, all.get(subject));
     }
+    for (int i = 0; i < ROTATED_PER_ROUND && active.size() < all.size(); i++) {
+      rotation = (rotation + 1) % all.size();
+      var peer = all.valueAt(rotation);
+      examined = examined.with(peer.peer(), peer);
+    }
+    var round = new Round(examined, List.copyOf(removed));
+    due.clear();
+    removed.clear();
+    return round;
+  }
 
-    /** Returns whether this node has nothing to do for a peer until the peer connects. */
-    private static boolean isAwaited(PeerPlan peer) {
-        var connection = peer.connection();
-        return peer.daemon() == PeerPlan.IkeDaemon.RELAY
-                && connection != null
-                && !connection.initiator();
-    }
+  /** Returns whether this node has nothing to do for a peer until the peer connects. */
+  private static boolean isAwaited(PeerPlan peer) {
+    var connection = peer.connection();
+    return peer.daemon() == PeerPlan.IkeDaemon.RELAY
+        && connection != null
+        && !connection.initiator();
+  }
 }

@@ -11,15 +11,15 @@ import java.util.Comparator;
  * that packets pass in both directions.
  */
 public record IkeEndpoint(IpAddress address, int port) implements Comparable<IkeEndpoint> {
-    private static final Comparator<IkeEndpoint> ORDER =
-            Comparator.comparing(IkeEndpoint::address).thenComparingInt(IkeEndpoint::port);
+  private static final Comparator<IkeEndpoint> ORDER =
+      Comparator.comparing(IkeEndpoint::address).thenComparingInt(IkeEndpoint::port);
 
-    public static IkeEndpoint at(IkeSa sa) {
-        return new IkeEndpoint(sa.remoteAddress(), sa.remotePort());
-    }
+  public static IkeEndpoint at(IkeSa sa) {
+    return new IkeEndpoint(sa.remoteAddress(), sa.remotePort());
+  }
 
-    @Override
-    public int compareTo(IkeEndpoint other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(IkeEndpoint other) {
+    return ORDER.compare(this, other);
+  }
 }

@@ -24,17 +24,17 @@ import java.util.SortedSet;
  * @param tcpPort the port on which to accept TCP-encapsulated tunnels; 0 for none
  */
 public record NatTraversalActions(
-        SortedSet<IkeEndpoint> punches,
-        SortedSet<IpAddress> stunServers,
-        Map<IpAddress, IpAddress> stunClients,
-        Map<IkeEndpoint, IkeEndpoint> tcpForwards,
-        Set<IpAddress> uplinks,
-        int tcpPort) {
-    public NatTraversalActions {
-        punches = Immutable.sortedSet(punches);
-        stunServers = Immutable.sortedSet(stunServers);
-        stunClients = Map.copyOf(stunClients);
-        tcpForwards = Map.copyOf(tcpForwards);
-        uplinks = Set.copyOf(uplinks);
-    }
+    SortedSet<IkeEndpoint> punches,
+    SortedSet<IpAddress> stunServers,
+    Map<IpAddress, IpAddress> stunClients,
+    Map<IkeEndpoint, IkeEndpoint> tcpForwards,
+    Set<IpAddress> uplinks,
+    int tcpPort) {
+  public NatTraversalActions {
+    punches = Immutable.sortedSet(punches);
+    stunServers = Immutable.sortedSet(stunServers);
+    stunClients = Map.copyOf(stunClients);
+    tcpForwards = Map.copyOf(tcpForwards);
+    uplinks = Set.copyOf(uplinks);
+  }
 }

@@ -36,29 +36,29 @@ import java.util.SortedSet;
  * @param settled whether no decision is waiting for a timer
  */
 public record PathDecision(
-        SortedMap<String, PlannedResource<IpResource>> routes,
-        SortedMap<String, String> abandoned,
-        List<PathAction> actions,
-        SortedSet<IkeEndpoint> ikeProbeTargets,
-        SortedSet<IpAddress> unresponsive,
-        SortedSet<IpAddress> probedPeers,
-        SortedSet<IpAddress> unanswered,
-        boolean driftSuspected,
-        SortedSet<IpAddress> monitoredConnectors,
-        NatTraversalActions natTraversal,
-        List<Payload> localRecords,
-        Set<Subject> udpBlocked,
-        Set<Subject> workerBypassed,
-        boolean settled) {
-    public PathDecision {
-        ikeProbeTargets = Immutable.sortedSet(ikeProbeTargets);
-        unresponsive = Immutable.sortedSet(unresponsive);
-        probedPeers = Immutable.sortedSet(probedPeers);
-        unanswered = Immutable.sortedSet(unanswered);
-        actions = List.copyOf(actions);
-        monitoredConnectors = Immutable.sortedSet(monitoredConnectors);
-        localRecords = List.copyOf(localRecords);
-        udpBlocked = Set.copyOf(udpBlocked);
-        workerBypassed = Set.copyOf(workerBypassed);
-    }
+    SortedMap<String, PlannedResource<IpResource>> routes,
+    SortedMap<String, String> abandoned,
+    List<PathAction> actions,
+    SortedSet<IkeEndpoint> ikeProbeTargets,
+    SortedSet<IpAddress> unresponsive,
+    SortedSet<IpAddress> probedPeers,
+    SortedSet<IpAddress> unanswered,
+    boolean driftSuspected,
+    SortedSet<IpAddress> monitoredConnectors,
+    NatTraversalActions natTraversal,
+    List<Payload> localRecords,
+    Set<Subject> udpBlocked,
+    Set<Subject> workerBypassed,
+    boolean settled) {
+  public PathDecision {
+    ikeProbeTargets = Immutable.sortedSet(ikeProbeTargets);
+    unresponsive = Immutable.sortedSet(unresponsive);
+    probedPeers = Immutable.sortedSet(probedPeers);
+    unanswered = Immutable.sortedSet(unanswered);
+    actions = List.copyOf(actions);
+    monitoredConnectors = Immutable.sortedSet(monitoredConnectors);
+    localRecords = List.copyOf(localRecords);
+    udpBlocked = Set.copyOf(udpBlocked);
+    workerBypassed = Set.copyOf(workerBypassed);
+  }
 }

@@ -7,18 +7,18 @@ package io.selvedge.paths;
  * traffic.
  */
 public enum PathHealth {
-    /** No traffic passes: all probes were lost for longer than a stall. */
-    DOWN,
+  /** No traffic passes: all probes were lost for longer than a stall. */
+  DOWN,
 
-    /**
-     * The health is unknown because there are no recent probe results or no probe has been answered
-     * yet.
-     */
-    UNKNOWN,
+  /**
+   * The health is unknown because there are no recent probe results or no probe has been answered
+   * yet.
+   */
+  UNKNOWN,
 
-    /** Only some traffic passes. */
-    DEGRADED,
+  /** Only some traffic passes. */
+  DEGRADED,
 
-    /** Probes that follow the same route as pod traffic are answered. */
-    HEALTHY
+  /** Probes that follow the same route as pod traffic are answered. */
+  HEALTHY
 }

@@ -23,47 +23,46 @@ import org.jspecify.annotations.Nullable;
  *     connects
  */
 public record PeerReachability(
-        SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> observedEndpoints) {
-    public PeerReachability {
-        peers = new TreeSet<>(peers);
-        observedEndpoints = new TreeMap<>(observedEndpoints);
-    }
+    SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> observedEndpoints) {
+  public PeerReachability {
+    peers = new TreeSet<>(peers);
+    observedEndpoints = new TreeMap<>(observedEndpoints);
+  }
 
-    public static PeerReachability of(
-            Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
-        var peers = new TreeSet<Subject>();
-        var observedEndpoints = new TreeMap<Subject, ObservedEndpoint>();
-        for (var peer : plan.peers().values()) {
-            var path = paths.get(peer.name());
-            if (path != null && path.state() == PeerPath.State.UP) {
-                peers.add(peer.peer());
-            }
-            var endpoint = endpoint(peer, observed.with(peer));
-            if (endpoint != null) {
-                observedEndpoints.put(peer.peer(), endpoint);
-            }
-        }
-        return new PeerReachability(peers, observedEndpoints);
+  public static PeerReachability of(
+      Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
+    var peers = new TreeSet<Subject>();
+    var observedEndpoints = new TreeMap<Subject, ObservedEndpoint>();
+    for (var peer : plan.peers().values()) {
+      var path = paths.get(peer.name());
+      if (path != null && path.state() == PeerPath.State.UP) {
+        peers.add(peer.peer());
+      }
+      var endpoint = endpoint(peer, observed.with(peer));
+      if (endpoint != null) {
+        observedEndpoints.put(peer.peer(), endpoint);
+      }
     }
+    return new PeerReachability(peers, observedEndpoints);
+  }
 
-    /**
-     * Returns the endpoint from which a peer connects, or null if it is not known. Only a connector
-     * observes endpoints, because it accepts tunnels from any address.
-     */
-    private static @Nullable ObservedEndpoint endpoint(PeerPlan peer, List<IkeSa> sas) {
-        var connection = peer.connection();
-        if (peer.kind() != PeerPlan.PeeringReason.CONNECTOR
-                || connection == null
-                || connection.initiator()) {
-            return null;
-        }
-        return sas.stream()
-                .filter(each -> each.connection().equals(connection.name()))
-                .filter(each -> each.state() == IkeSa.State.ESTABLISHED)
-                .filter(each ->
-                        each.remoteAddress().isRoutable()) // TCP tunnels arrive from loopback.
-                .reduce(IkeSa::newer)
-                .map(each -> new ObservedEndpoint(each.remoteAddress(), each.remotePort()))
-                .orElse(null);
+  /**
+   * Returns the endpoint from which a peer connects, or null if it is not known. Only a connector
+   * observes endpoints, because it accepts tunnels from any address.
+   */
+  private static @Nullable ObservedEndpoint endpoint(PeerPlan peer, List<IkeSa> sas) {
+    var connection = peer.connection();
+    if (peer.kind() != PeerPlan.PeeringReason.CONNECTOR
+        || connection == null
+        || connection.initiator()) {
+      return null;
     }
+    return sas.stream()
+        .filter(each -> each.connection().equals(connection.name()))
+        .filter(each -> each.state() == IkeSa.State.ESTABLISHED)
+        .filter(each -> each.remoteAddress().isRoutable()) // TCP tunnels arrive from loopback.
+        .reduce(IkeSa::newer)
+        .map(each -> new ObservedEndpoint(each.remoteAddress(), each.remotePort()))
+        .orElse(null);
+  }
 }

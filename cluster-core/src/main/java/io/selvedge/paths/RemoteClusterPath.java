@@ -17,34 +17,31 @@ import org.jspecify.annotations.Nullable;
  * @param edges on an edge, its paths to the edges of the cluster with which it shares a Community
  */
 public record RemoteClusterPath(
-        String name,
-        RemoteClusterRoutes.Route route,
-        @Nullable String via,
-        @Nullable String problem,
-        List<Tunnel> tunnels,
-        List<RemoteEdgePath> edges) {
+    String name,
+    RemoteClusterRoutes.Route route,
+    @Nullable String via,
+    @Nullable String problem,
+    List<Tunnel> tunnels,
+    List<RemoteEdgePath> edges) {
 
-    public RemoteClusterPath {
-        tunnels = List.copyOf(tunnels);
-        edges = List.copyOf(edges);
-    }
+  public RemoteClusterPath {
+    tunnels = List.copyOf(tunnels);
+    edges = List.copyOf(edges);
+  }
 
-    /** Returns a copy with those of the given paths that lead to this cluster. */
-    public RemoteClusterPath withEdges(List<RemoteEdgePath> all) {
-        var own = all.stream().filter(each -> each.edge().cluster().equals(name)).toList();
-        return new RemoteClusterPath(name, route, via, problem, tunnels, own);
-    }
+  /** Returns a copy with those of the given paths that lead to this cluster. */
+  public RemoteClusterPath withEdges(List<RemoteEdgePath> all) {
+    var own = all.stream().filter(each -> each.edge().cluster().equals(name)).toList();
+    return new RemoteClusterPath(name, route, via, problem, tunnels, own);
+  }
 
-    /**
-     * The state of the tunnel to one remote connector.
-     *
-     * @param endpoint the underlay address and port of the remote connector; null unless the tunnel
-     *     is established
-     * @param healthy whether the remote connector responds to probes through the tunnel
-     */
-    public record Tunnel(
-            String connector,
-            @Nullable IkeEndpoint endpoint,
-            boolean healthy,
-            boolean postQuantum) {}
+  /**
+   * The state of the tunnel to one remote connector.
+   *
+   * @param endpoint the underlay address and port of the remote connector; null unless the tunnel
+   *     is established
+   * @param healthy whether the remote connector responds to probes through the tunnel
+   */
+  public record Tunnel(
+      String connector, @Nullable IkeEndpoint endpoint, boolean healthy, boolean postQuantum) {}
 }

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param paths the path to each remote cluster, by name
  */
 public record RemoteClusterPathDecision(
-        SortedMap<String, PlannedResource<IpResource>> routes,
-        List<PathAction> actions,
-        Map<RemoteClusterProbeKind, SortedSet<IpAddress>> probes,
-        SortedSet<IpAddress> reachable,
-        @Nullable RemoteClusterRoutes report,
-        SortedMap<String, RemoteClusterPath> paths) {}
+    SortedMap<String, PlannedResource<IpResource>> routes,
+    List<PathAction> actions,
+    Map<RemoteClusterProbeKind, SortedSet<IpAddress>> probes,
+    SortedSet<IpAddress> reachable,
+    @Nullable RemoteClusterRoutes report,
+    SortedMap<String, RemoteClusterPath> paths) {}

@@ -19,39 +19,35 @@ import org.jspecify.annotations.Nullable;
  * @param reason the reason for this path
  */
 public record RemoteEdgePath(Subject edge, @Nullable IkeEndpoint endpoint, String reason) {
-    /**
-     * Returns the paths to all remote edges of a plan, sorted by cluster and name.
-     *
-     * @param isDirect tests whether traffic to a peer uses its direct tunnel
-     */
-    public static List<RemoteEdgePath> of(
-            RemoteClusterPathPlan plan,
-            IkeSaAndRouteSnapshot observed,
-            Predicate<PeerPlan> isDirect) {
-        var paths = new TreeMap<Subject, RemoteEdgePath>();
-        plan.relayedEdges()
-                .forEach((edge, reason) -> paths.put(edge, new RemoteEdgePath(edge, null, reason)));
-        plan.edges()
-                .forEach((edge, peer) -> {
-                    var sas = PeerIkeSas.with(peer, observed).current();
-                    var rule = peer.reason().rule();
-                    var endpoint =
-                            !sas.isEmpty() && isDirect.test(peer)
-                                    ? IkeEndpoint.at(sas.getLast())
-                                    : null;
-                    if (endpoint == null && peer.connection() != null) {
-                        rule =
-                                (sas.isEmpty()
-                                                ? "the direct tunnel is not established; "
-                                                : "the direct tunnel has not answered enough probes; ")
-                                        + rule;
-                    }
-                    paths.put(edge, new RemoteEdgePath(edge, endpoint, rule));
-                });
-        return List.copyOf(paths.values());
-    }
+  /**
+   * Returns the paths to all remote edges of a plan, sorted by cluster and name.
+   *
+   * @param isDirect tests whether traffic to a peer uses its direct tunnel
+   */
+  public static List<RemoteEdgePath> of(
+      RemoteClusterPathPlan plan, IkeSaAndRouteSnapshot observed, Predicate<PeerPlan> isDirect) {
+    var paths = new TreeMap<Subject, RemoteEdgePath>();
+    plan.relayedEdges()
+        .forEach((edge, reason) -> paths.put(edge, new RemoteEdgePath(edge, null, reason)));
+    plan.edges()
+        .forEach((edge, peer) -> {
+          var sas = PeerIkeSas.with(peer, observed).current();
+          var rule = peer.reason().rule();
+          var endpoint =
+              !sas.isEmpty() && isDirect.test(peer) ? IkeEndpoint.at(sas.getLast()) : null;
+          if (endpoint == null && peer.connection() != null) {
+            rule =
+                (sas.isEmpty()
+                        ? "the direct tunnel is not established; "
+                        : "the direct tunnel has not answered enough probes; ")
+                    + rule;
+          }
+          paths.put(edge, new RemoteEdgePath(edge, endpoint, rule));
+        });
+    return List.copyOf(paths.values());
+  }
 
-    public boolean isDirect() {
-        return endpoint != null;
-    }
+  public boolean isDirect() {
+    return endpoint != null;
+  }
 }

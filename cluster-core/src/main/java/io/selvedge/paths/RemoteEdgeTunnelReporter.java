@@ -17,24 +17,24 @@ import org.jspecify.annotations.Nullable;
  * record quota. Not thread-safe.
  */
 public final class RemoteEdgeTunnelReporter {
-    private static final TokenBucketRate RATE = new TokenBucketRate(1, 4, 4);
+  private static final TokenBucketRate RATE = new TokenBucketRate(1, 4, 4);
 
-    private final TokenBucket updates = new TokenBucket(RATE, Instant.EPOCH);
-    private @Nullable RemoteEdgeTunnels published;
+  private final TokenBucket updates = new TokenBucket(RATE, Instant.EPOCH);
+  private @Nullable RemoteEdgeTunnels published;
 
-    /**
-     * Returns the record to publish now, or null. A later call returns a change that had to wait.
-     *
-     * @param now the milliseconds on a monotonic clock
-     */
-    public @Nullable RemoteEdgeTunnels next(List<RemoteEdgePath> paths, long now) {
-        var direct = new TreeSet<Subject>();
-        paths.stream().filter(RemoteEdgePath::isDirect).forEach(path -> direct.add(path.edge()));
-        var report = new RemoteEdgeTunnels(direct);
-        if (report.equals(published) || !updates.tryTakeWhole(Instant.ofEpochMilli(now))) {
-            return null;
-        }
-        published = report;
-        return report;
+  /**
+   * Returns the record to publish now, or null. A later call returns a change that had to wait.
+   *
+   * @param now the milliseconds on a monotonic clock
+   */
+  public @Nullable RemoteEdgeTunnels next(List<RemoteEdgePath> paths, long now) {
+    var direct = new TreeSet<Subject>();
+    paths.stream().filter(RemoteEdgePath::isDirect).forEach(path -> direct.add(path.edge()));
+    var report = new RemoteEdgeTunnels(direct);
+    if (report.equals(published) || !updates.tryTakeWhole(Instant.ofEpochMilli(now))) {
+      return null;
     }
+    published = report;
+    return report;
+  }
 }

@@ -12,45 +12,44 @@ import java.util.stream.Collectors;
  * consecutive listings omit it. Not thread-safe.
  */
 public final class SaListDebouncer {
-    private List<IkeSa> listed = List.of();
-    private List<IkeSa> debounced = List.of();
+  private List<IkeSa> listed = List.of();
+  private List<IkeSa> debounced = List.of();
 
-    /**
-     * Processes the next listing. Returns false if a CHILD_SA has just disappeared, in which case
-     * the caller should list the SAs again soon.
-     */
-    public boolean update(List<IkeSa> next) {
-        var before =
-                listed.stream()
-                        .collect(Collectors.toMap(IkeSa::id, Function.identity(), (one, _) -> one));
-        listed = next;
-        debounced =
-                next.stream()
-                        .map(each -> {
-                            var earlier = before.get(each.id());
-                            return earlier != null && hasLostChild(earlier, each) ? earlier : each;
-                        })
-                        .toList();
-        return debounced.equals(listed);
-    }
+  /**
+   * Processes the next listing. Returns false if a CHILD_SA has just disappeared, in which case the
+   * caller should list the SAs again soon.
+   */
+  public boolean update(List<IkeSa> next) {
+    var before =
+        listed.stream().collect(Collectors.toMap(IkeSa::id, Function.identity(), (one, _) -> one));
+    listed = next;
+    debounced =
+        next.stream()
+            .map(each -> {
+              var earlier = before.get(each.id());
+              return earlier != null && hasLostChild(earlier, each) ? earlier : each;
+            })
+            .toList();
+    return debounced.equals(listed);
+  }
 
-    /**
-     * Returns the debounced IKE SAs as of the last listing, or an empty list before the first
-     * listing.
-     */
-    public List<IkeSa> debounced() {
-        return debounced;
-    }
+  /**
+   * Returns the debounced IKE SAs as of the last listing, or an empty list before the first
+   * listing.
+   */
+  public List<IkeSa> debounced() {
+    return debounced;
+  }
 
-    private static boolean hasLostChild(IkeSa earlier, IkeSa later) {
-        // A restarted daemon reuses ids for other connections.
-        return later.connection().equals(earlier.connection())
-                && later.state() == IkeSa.State.ESTABLISHED
-                && earlier.children().stream()
-                        .anyMatch(child ->
-                                later.children().stream()
-                                        .noneMatch(other ->
-                                                other.local().equals(child.local())
-                                                        && other.remote().equals(child.remote())));
-    }
+  private static boolean hasLostChild(IkeSa earlier, IkeSa later) {
+    // A restarted daemon reuses ids for other connections.
+    return later.connection().equals(earlier.connection())
+        && later.state() == IkeSa.State.ESTABLISHED
+        && earlier.children().stream()
+            .anyMatch(child ->
+                later.children().stream()
+                    .noneMatch(other ->
+                        other.local().equals(child.local())
+                            && other.remote().equals(child.remote())));
+  }
 }

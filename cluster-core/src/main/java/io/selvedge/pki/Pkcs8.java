@@ -12,21 +12,20 @@ import java.security.spec.PKCS8EncodedKeySpec;
  * daemon also reads.
  */
 final class Pkcs8 {
-    private Pkcs8() {}
+  private Pkcs8() {}
 
-    static String toPem(PrivateKey key) {
-        return Pem.PRIVATE_KEY.encode(key.getEncoded());
-    }
+  static String toPem(PrivateKey key) {
+    return Pem.PRIVATE_KEY.encode(key.getEncoded());
+  }
 
-    /** Parses a PEM-encoded private key, which must use the given algorithm. */
-    static PrivateKey fromPem(String pem, String algorithm) {
-        try {
-            var der = new PKCS8EncodedKeySpec(Pem.PRIVATE_KEY.decode(pem));
-            return KeyFactory.getInstance(algorithm).generatePrivate(der);
-        } catch (GeneralSecurityException | IllegalArgumentException malformed) {
-            throw new IllegalArgumentException(
-                    "not a PKCS#8 %s key: %s".formatted(algorithm, malformed.getMessage()),
-                    malformed);
-        }
+  /** Parses a PEM-encoded private key, which must use the given algorithm. */
+  static PrivateKey fromPem(String pem, String algorithm) {
+    try {
+      var der = new PKCS8EncodedKeySpec(Pem.PRIVATE_KEY.decode(pem));
+      return KeyFactory.getInstance(algorithm).generatePrivate(der);
+    } catch (GeneralSecurityException | IllegalArgumentException malformed) {
+      throw new IllegalArgumentException(
+          "not a PKCS#8 %s key: %s".formatted(algorithm, malformed.getMessage()), malformed);
     }
+  }
 }

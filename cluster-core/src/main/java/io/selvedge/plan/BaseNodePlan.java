@@ -26,357 +26,328 @@ import org.jspecify.annotations.Nullable;
  * grant.
  */
 record BaseNodePlan(
-        PersistentSortedMap<String, PlannedResource<IpResource>> ip,
-        PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
-        PersistentSortedMap<String, PlannedResource<Conflist>> cni) {
+    PersistentSortedMap<String, PlannedResource<IpResource>> ip,
+    PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
+    PersistentSortedMap<String, PlannedResource<Conflist>> cni) {
 
-    static BaseNodePlan of(
-            TrustedPayload<FabricSettings> settings,
-            @Nullable TrustedPayload<NodeGrant> own,
-            SortedSet<IpAddress> rateLimitExempt,
-            HostNetworkSettings hostConfig) {
-        var ip = new ArrayList<PlannedResource<IpResource>>();
-        var filter = new ArrayList<PlannedResource<FilterResource>>();
-        var cni = new ArrayList<PlannedResource<Conflist>>();
-        var cloud = settings.payload().cloud();
-        boolean otherCni = usesOtherCni(cloud, own == null ? null : own.payload(), hostConfig);
-        var config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
-        boolean connector = own != null && own.payload().isConnector();
-        addFailClosedRules(
-                settings,
-                config,
-                connector,
-                otherCni ? new TreeSet<>() : prefixes(settings.payload()),
-                rateLimitExempt,
-                ip,
-                filter);
-        if (otherCni) {
-            addForOtherCni(settings, own, config, ip);
-        } else {
-            addPodAndServiceGuards(settings, config, ip, filter);
-        }
-        if (own != null) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.Address(
-                                    own.payload().fabricAddress(), config.ownDevice()),
-                            grantReason(own)));
-            if (!otherCni) {
-                addGrantedResources(own, config, ip, filter);
-            }
-            if (own.payload().isConnector()) {
-                addConnectorAddresses(settings, own, config, ip);
-            }
-            if (connector && settings.payload().hasStandby()) {
-
-                addForwarding(settings, config, ip);
-            }
-            addPathRules(settings, own, config, ip);
-            if (!otherCni && !own.payload().podCidrs().isEmpty()) {
-                cni.add(
-                        new PlannedResource<>(
-                                new Conflist(
-                                        HostNetworkSettings.NETWORK,
-                                        config.bridge(),
-                                        settings.payload().mtu(),
-                                        own.payload().podCidrs()),
-                                grantReason(own)));
-            }
-        }
-        return new BaseNodePlan(Plan.byKey(ip), Plan.byKey(filter), Plan.byKey(cni));
+  static BaseNodePlan of(
+      TrustedPayload<FabricSettings> settings,
+      @Nullable TrustedPayload<NodeGrant> own,
+      SortedSet<IpAddress> rateLimitExempt,
+      HostNetworkSettings hostConfig) {
+    var ip = new ArrayList<PlannedResource<IpResource>>();
+    var filter = new ArrayList<PlannedResource<FilterResource>>();
+    var cni = new ArrayList<PlannedResource<Conflist>>();
+    var cloud = settings.payload().cloud();
+    boolean otherCni = usesOtherCni(cloud, own == null ? null : own.payload(), hostConfig);
+    var config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
+    boolean connector = own != null && own.payload().isConnector();
+    addFailClosedRules(
+        settings,
+        config,
+        connector,
+        otherCni ? new TreeSet<>() : prefixes(settings.payload()),
+        rateLimitExempt,
+        ip,
+        filter);
+    if (otherCni) {
+      addForOtherCni(settings, own, config, ip);
+    } else {
+      addPodAndServiceGuards(settings, config, ip, filter);
     }
+    if (own != null) {
+      ip.add(
+          new PlannedResource<>(
+              new IpResource.Address(own.payload().fabricAddress(), config.ownDevice()),
+              grantReason(own)));
+      if (!otherCni) {
+        addGrantedResources(own, config, ip, filter);
+      }
+      if (own.payload().isConnector()) {
+        addConnectorAddresses(settings, own, config, ip);
+      }
+      if (connector && settings.payload().hasStandby()) {
 
-    /** Returns whether a node's pods use another CNI plugin, even while the node has no grant. */
-    static boolean usesOtherCni(
-            CloudNetwork cloud, @Nullable NodeGrant own, HostNetworkSettings config) {
-        return own == null
-                ? cloud.cni() != Cni.SELVEDGE && config.inCloud()
-                : cloud.usesForeignCni(own);
+        addForwarding(settings, config, ip);
+      }
+      addPathRules(settings, own, config, ip);
+      if (!otherCni && !own.payload().podCidrs().isEmpty()) {
+        cni.add(
+            new PlannedResource<>(
+                new Conflist(
+                    HostNetworkSettings.NETWORK,
+                    config.bridge(),
+                    settings.payload().mtu(),
+                    own.payload().podCidrs()),
+                grantReason(own)));
+      }
     }
+    return new BaseNodePlan(Plan.byKey(ip), Plan.byKey(filter), Plan.byKey(cni));
+  }
 
-    private static SortedSet<Cidr> prefixes(FabricSettings payload) {
-        var all = new TreeSet<>(payload.clusterCidrs());
-        all.addAll(payload.serviceCidrs());
-        all.add(payload.fabricCidr());
-        return all;
+  /** Returns whether a node's pods use another CNI plugin, even while the node has no grant. */
+  static boolean usesOtherCni(
+      CloudNetwork cloud, @Nullable NodeGrant own, HostNetworkSettings config) {
+    return own == null
+        ? cloud.cni() != Cni.SELVEDGE && config.inCloud()
+        : cloud.usesForeignCni(own);
+  }
+
+  private static SortedSet<Cidr> prefixes(FabricSettings payload) {
+    var all = new TreeSet<>(payload.clusterCidrs());
+    all.addAll(payload.serviceCidrs());
+    all.add(payload.fabricCidr());
+    return all;
+  }
+
+  /**
+   * Adds the basic forwarding and fail-closed resources. They come first and do not require a
+   * grant.
+   */
+  private static void addFailClosedRules(
+      TrustedPayload<FabricSettings> settings,
+      HostNetworkSettings config,
+      boolean connector,
+      SortedSet<Cidr> protectedCidrs,
+      SortedSet<IpAddress> rateLimitExempt,
+      List<PlannedResource<IpResource>> ip,
+      List<PlannedResource<FilterResource>> filter) {
+    var reason = failClosedReason(settings);
+    var payload = settings.payload();
+    HostNetworkSettings.SYSCTLS.forEach(sysctl ->
+        ip.add(
+            new PlannedResource<>(
+                sysctl, new PlanReason("nodes must forward packets", List.of()))));
+    var forwards = new PlanReason("pod traffic must be forwarded", List.of());
+    var tunnels = config.tunnelDevices();
+    if (connector && payload.ports().workers()) {
+      tunnels.addAll(IkeWorkerDaemon.DEVICES);
     }
-
-    /**
-     * Adds the basic forwarding and fail-closed resources. They come first and do not require a
-     * grant.
-     */
-    private static void addFailClosedRules(
-            TrustedPayload<FabricSettings> settings,
-            HostNetworkSettings config,
-            boolean connector,
-            SortedSet<Cidr> protectedCidrs,
-            SortedSet<IpAddress> rateLimitExempt,
-            List<PlannedResource<IpResource>> ip,
-            List<PlannedResource<FilterResource>> filter) {
-        var reason = failClosedReason(settings);
-        var payload = settings.payload();
-        HostNetworkSettings.SYSCTLS.forEach(sysctl ->
-                ip.add(
-                        new PlannedResource<>(
-                                sysctl, new PlanReason("nodes must forward packets", List.of()))));
-        var forwards = new PlanReason("pod traffic must be forwarded", List.of());
-        var tunnels = config.tunnelDevices();
-        if (connector && payload.ports().workers()) {
-            tunnels.addAll(IkeWorkerDaemon.DEVICES);
-        }
-        if (connector && payload.hasStandby()) {
-            tunnels.add(HostNetworkSettings.FORWARDING_DEVICE);
-        }
-        Stream.concat(config.forwardingDevices().stream(), tunnels.stream())
-                .forEach(device ->
-                        ip.add(
-                                new PlannedResource<>(
-                                        new IpResource.DeviceForwarding(device), forwards)));
-        if (payload.hasV6()) {
-            ip.add(new PlannedResource<>(HostNetworkSettings.FORWARDING_V6, forwards));
-        }
-        ip.add(new PlannedResource<>(new IpResource.FabricDevice(config.ownDevice()), reason));
-        filter.add(
-                new PlannedResource<>(
-                        new FilterResource.FixedRules(
-                                tunnels,
-                                config.localDevices(),
-                                config.controlPort(),
-                                config.gatewayPort(),
-                                config.clusterPort(),
-                                config.apiPort(),
-                                connector && payload.hasStandby(),
-                                protectedCidrs,
-                                rateLimitExempt),
-                        reason));
-
-        if (config.supports(payload.fabricCidr())) {
-            ip.add(new PlannedResource<>(Route.unreachable(payload.fabricCidr()), reason));
-            filter.add(
-                    new PlannedResource<>(
-                            new FilterResource.FabricCidr(payload.fabricCidr()), reason));
-        }
+    if (connector && payload.hasStandby()) {
+      tunnels.add(HostNetworkSettings.FORWARDING_DEVICE);
     }
-
-    private static PlanReason failClosedReason(TrustedPayload<FabricSettings> settings) {
-        return new PlanReason(
-                "fail closed: no traffic outside a tunnel", List.of(settings.record()));
+    Stream.concat(config.forwardingDevices().stream(), tunnels.stream())
+        .forEach(device ->
+            ip.add(new PlannedResource<>(new IpResource.DeviceForwarding(device), forwards)));
+    if (payload.hasV6()) {
+      ip.add(new PlannedResource<>(HostNetworkSettings.FORWARDING_V6, forwards));
     }
+    ip.add(new PlannedResource<>(new IpResource.FabricDevice(config.ownDevice()), reason));
+    filter.add(
+        new PlannedResource<>(
+            new FilterResource.FixedRules(
+                tunnels,
+                config.localDevices(),
+                config.controlPort(),
+                config.gatewayPort(),
+                config.clusterPort(),
+                config.apiPort(),
+                connector && payload.hasStandby(),
+                protectedCidrs,
+                rateLimitExempt),
+            reason));
 
-    /**
-     * Adds the resources for a node whose pods use another CNI plugin. They include the gateway
-     * address, which probes and routes need even while the plugin has not assigned it. Flannel
-     * assigns the address only with the first pod, and Calico only while Felix's device exists.
-     */
-    private static void addForOtherCni(
-            TrustedPayload<FabricSettings> settings,
-            @Nullable TrustedPayload<NodeGrant> own,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip) {
-        for (var cluster : settings.payload().clusterCidrs()) {
-            ip.add(
-                    new PlannedResource<>(
-                            Rule.toTable(
-                                    cluster.isV6(),
-                                    HostNetworkSettings.EDGE_TABLE,
-                                    HostNetworkSettings.EDGE_PRIORITY),
-                            failClosedReason(settings)));
-            // Without an overlay network, traffic within the cloud may need the default route.
-            if (own == null
-                    || !own.payload().podCidrs().isEmpty()
-                    || !cluster.overlapsAny(settings.payload().cloud().pods())) {
-                ip.add(
-                        new PlannedResource<>(
-                                Route.unreachable(cluster), failClosedReason(settings)));
-            }
-        }
-        if (own != null) {
-            for (var pods : own.payload().podCidrs()) {
-                // Only a single address is Calico's tunnel address. A pod may have any other
-                // address.
-                if (settings.payload().cloud().cni() == Cni.FLANNEL
-                        || pods.length() == pods.base().bits()) {
-                    ip.add(
-                            new PlannedResource<>(
-                                    new IpResource.Address(pods.gateway(), config.ownDevice()),
-                                    grantReason(own)));
-                }
-            }
-        }
+    if (config.supports(payload.fabricCidr())) {
+      ip.add(new PlannedResource<>(Route.unreachable(payload.fabricCidr()), reason));
+      filter.add(
+          new PlannedResource<>(new FilterResource.FabricCidr(payload.fabricCidr()), reason));
     }
+  }
 
-    /**
-     * Adds the fail-closed rules and routes for all pod and service CIDRs. Used on nodes where
-     * Selvedge is the CNI plugin and therefore handles all of this traffic.
-     */
-    private static void addPodAndServiceGuards(
-            TrustedPayload<FabricSettings> settings,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip,
-            List<PlannedResource<FilterResource>> filter) {
-        var reason = failClosedReason(settings);
-        var payload = settings.payload();
-        for (var cidr : payload.clusterCidrs()) {
-            ip.add(new PlannedResource<>(Route.unreachable(cidr), reason));
-            filter.add(new PlannedResource<>(new FilterResource.ClusterCidr(cidr), reason));
-        }
-        var tunnelled = new TreeSet<>(payload.clusterCidrs());
-        tunnelled.add(payload.fabricCidr());
-        for (var cidr : config.supported(tunnelled)) {
-            ip.add(new PlannedResource<>(new IpResource.ForeignRuleBypass(cidr), reason));
-            ip.add(
-                    new PlannedResource<>(
-                            Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason));
-        }
-        for (var cidr : payload.serviceCidrs()) {
-            ip.add(new PlannedResource<>(Route.toDevice(cidr, config.ownDevice()), reason));
-            filter.add(new PlannedResource<>(new FilterResource.ServiceCidr(cidr), reason));
-        }
+  private static PlanReason failClosedReason(TrustedPayload<FabricSettings> settings) {
+    return new PlanReason("fail closed: no traffic outside a tunnel", List.of(settings.record()));
+  }
+
+  /**
+   * Adds the resources for a node whose pods use another CNI plugin. They include the gateway
+   * address, which probes and routes need even while the plugin has not assigned it. Flannel
+   * assigns the address only with the first pod, and Calico only while Felix's device exists.
+   */
+  private static void addForOtherCni(
+      TrustedPayload<FabricSettings> settings,
+      @Nullable TrustedPayload<NodeGrant> own,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip) {
+    for (var cluster : settings.payload().clusterCidrs()) {
+      ip.add(
+          new PlannedResource<>(
+              Rule.toTable(
+                  cluster.isV6(),
+                  HostNetworkSettings.EDGE_TABLE,
+                  HostNetworkSettings.EDGE_PRIORITY),
+              failClosedReason(settings)));
+      // Without an overlay network, traffic within the cloud may need the default route.
+      if (own == null
+          || !own.payload().podCidrs().isEmpty()
+          || !cluster.overlapsAny(settings.payload().cloud().pods())) {
+        ip.add(new PlannedResource<>(Route.unreachable(cluster), failClosedReason(settings)));
+      }
     }
-
-    private static PlanReason grantReason(TrustedPayload<NodeGrant> own) {
-        return new PlanReason("granted to this node", List.of(own.record()));
-    }
-
-    private static void addGrantedResources(
-            TrustedPayload<NodeGrant> own,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip,
-            List<PlannedResource<FilterResource>> filter) {
-        var reason = grantReason(own);
-        var device = config.ownDevice();
-
-        var podCidrs = own.payload().podCidrs();
-        if (!podCidrs.isEmpty()) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.PodBridge(config.bridge(), podCidrs), reason));
+    if (own != null) {
+      for (var pods : own.payload().podCidrs()) {
+        // Only a single address is Calico's tunnel address. A pod may have any other
+        // address.
+        if (settings.payload().cloud().cni() == Cni.FLANNEL
+            || pods.length() == pods.base().bits()) {
+          ip.add(
+              new PlannedResource<>(
+                  new IpResource.Address(pods.gateway(), config.ownDevice()), grantReason(own)));
         }
-        for (var server : podCidrs.isEmpty() ? List.<IpAddress>of() : config.nameServers()) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.Address(server, device),
-                            new PlanReason("DNS server address for pods", List.of())));
-        }
-        var probed =
-                podCidrs.stream()
-                        .filter(cidr -> cidr.probeAddress() != null)
-                        .collect(Collectors.toCollection(TreeSet::new));
-        if (!probed.isEmpty()) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.ProbeNetns(config.bridge(), probed), reason));
-        }
-        for (var pods : podCidrs) {
-            ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
-            ip.add(
-                    new PlannedResource<>(
-                            Rule.toMain(pods, HostNetworkSettings.FIRST_PRIORITY), reason));
-            filter.add(new PlannedResource<>(new FilterResource.LocalPodCidr(pods), reason));
-            for (var other : podCidrs) {
-                if (other.hasFamilyOf(pods)) {
-                    filter.add(
-                            new PlannedResource<>(
-                                    new FilterResource.AllowedCidrPair(pods, other), reason));
-                }
-            }
-        }
+      }
     }
+  }
 
-    /**
-     * Gives a connector an address in each cluster CIDR in which it has no pods. The connector's
-     * traffic selectors cover every cluster CIDR, and userspace ESP installs a tunnel only if each
-     * selector contains a local address. The first address of the CIDR is used because no pod has
-     * it.
-     */
-    private static void addConnectorAddresses(
-            TrustedPayload<FabricSettings> settings,
-            TrustedPayload<NodeGrant> own,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip) {
-        var reason =
-                new PlanReason(
-                        "a connector relays for all pods",
-                        List.of(settings.record(), own.record()));
-        for (var cluster : settings.payload().clusterCidrs()) {
-            if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
-                var address = new IpResource.Address(cluster.base(), config.ownDevice());
-                ip.add(new PlannedResource<>(address, reason));
-            }
+  /**
+   * Adds the fail-closed rules and routes for all pod and service CIDRs. Used on nodes where
+   * Selvedge is the CNI plugin and therefore handles all of this traffic.
+   */
+  private static void addPodAndServiceGuards(
+      TrustedPayload<FabricSettings> settings,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip,
+      List<PlannedResource<FilterResource>> filter) {
+    var reason = failClosedReason(settings);
+    var payload = settings.payload();
+    for (var cidr : payload.clusterCidrs()) {
+      ip.add(new PlannedResource<>(Route.unreachable(cidr), reason));
+      filter.add(new PlannedResource<>(new FilterResource.ClusterCidr(cidr), reason));
+    }
+    var tunnelled = new TreeSet<>(payload.clusterCidrs());
+    tunnelled.add(payload.fabricCidr());
+    for (var cidr : config.supported(tunnelled)) {
+      ip.add(new PlannedResource<>(new IpResource.ForeignRuleBypass(cidr), reason));
+      ip.add(new PlannedResource<>(Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason));
+    }
+    for (var cidr : payload.serviceCidrs()) {
+      ip.add(new PlannedResource<>(Route.toDevice(cidr, config.ownDevice()), reason));
+      filter.add(new PlannedResource<>(new FilterResource.ServiceCidr(cidr), reason));
+    }
+  }
+
+  private static PlanReason grantReason(TrustedPayload<NodeGrant> own) {
+    return new PlanReason("granted to this node", List.of(own.record()));
+  }
+
+  private static void addGrantedResources(
+      TrustedPayload<NodeGrant> own,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip,
+      List<PlannedResource<FilterResource>> filter) {
+    var reason = grantReason(own);
+    var device = config.ownDevice();
+
+    var podCidrs = own.payload().podCidrs();
+    if (!podCidrs.isEmpty()) {
+      ip.add(new PlannedResource<>(new IpResource.PodBridge(config.bridge(), podCidrs), reason));
+    }
+    for (var server : podCidrs.isEmpty() ? List.<IpAddress>of() : config.nameServers()) {
+      ip.add(
+          new PlannedResource<>(
+              new IpResource.Address(server, device),
+              new PlanReason("DNS server address for pods", List.of())));
+    }
+    var probed =
+        podCidrs.stream()
+            .filter(cidr -> cidr.probeAddress() != null)
+            .collect(Collectors.toCollection(TreeSet::new));
+    if (!probed.isEmpty()) {
+      ip.add(new PlannedResource<>(new IpResource.ProbeNetns(config.bridge(), probed), reason));
+    }
+    for (var pods : podCidrs) {
+      ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
+      ip.add(new PlannedResource<>(Rule.toMain(pods, HostNetworkSettings.FIRST_PRIORITY), reason));
+      filter.add(new PlannedResource<>(new FilterResource.LocalPodCidr(pods), reason));
+      for (var other : podCidrs) {
+        if (other.hasFamilyOf(pods)) {
+          filter.add(
+              new PlannedResource<>(new FilterResource.AllowedCidrPair(pods, other), reason));
         }
+      }
     }
+  }
 
-    /**
-     * Adds the device and the rules for {@link TunnelPlanner#forwardingRoutes}. For relayed
-     * packets, these routes take precedence over a tunnel, which may not cover such packets. The
-     * connector's own packets, such as replies to probes, prefer the tunnel.
-     */
-    private static void addForwarding(
-            TrustedPayload<FabricSettings> settings,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip) {
-        var reason =
-                new PlanReason("connectors forward for each other", List.of(settings.record()));
-        var added = new ArrayList<IpResource>(List.of(IpResource.OverlayDevice.BETWEEN_CONNECTORS));
-        var devices = new ArrayList<>(List.of(config.relayDevice()));
-        devices.addAll(settings.payload().ports().workers() ? IkeWorkerDaemon.DEVICES : List.of());
-        for (boolean v6 : settings.payload().hasV6() ? List.of(false, true) : List.of(false)) {
-            added.add(
-                    Rule.toTable(
-                            v6,
-                            HostNetworkSettings.FORWARDING_TABLE,
-                            HostNetworkSettings.PATH_PRIORITY + 1));
-            for (var device : devices) {
-                for (int table :
-                        List.of(
-                                HostNetworkSettings.FORWARDING_TABLE,
-                                HostNetworkSettings.CONNECTOR_TABLE)) {
-                    added.add(
-                            Rule.fromDevice(
-                                    v6, device, table, HostNetworkSettings.PATH_PRIORITY - 1));
-                }
-            }
+  /**
+   * Gives a connector an address in each cluster CIDR in which it has no pods. The connector's
+   * traffic selectors cover every cluster CIDR, and userspace ESP installs a tunnel only if each
+   * selector contains a local address. The first address of the CIDR is used because no pod has it.
+   */
+  private static void addConnectorAddresses(
+      TrustedPayload<FabricSettings> settings,
+      TrustedPayload<NodeGrant> own,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip) {
+    var reason =
+        new PlanReason("a connector relays for all pods", List.of(settings.record(), own.record()));
+    for (var cluster : settings.payload().clusterCidrs()) {
+      if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
+        var address = new IpResource.Address(cluster.base(), config.ownDevice());
+        ip.add(new PlannedResource<>(address, reason));
+      }
+    }
+  }
+
+  /**
+   * Adds the device and the rules for {@link TunnelPlanner#forwardingRoutes}. For relayed packets,
+   * these routes take precedence over a tunnel, which may not cover such packets. The connector's
+   * own packets, such as replies to probes, prefer the tunnel.
+   */
+  private static void addForwarding(
+      TrustedPayload<FabricSettings> settings,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip) {
+    var reason = new PlanReason("connectors forward for each other", List.of(settings.record()));
+    var added = new ArrayList<IpResource>(List.of(IpResource.OverlayDevice.BETWEEN_CONNECTORS));
+    var devices = new ArrayList<>(List.of(config.relayDevice()));
+    devices.addAll(settings.payload().ports().workers() ? IkeWorkerDaemon.DEVICES : List.of());
+    for (boolean v6 : settings.payload().hasV6() ? List.of(false, true) : List.of(false)) {
+      added.add(
+          Rule.toTable(
+              v6, HostNetworkSettings.FORWARDING_TABLE, HostNetworkSettings.PATH_PRIORITY + 1));
+      for (var device : devices) {
+        for (int table :
+            List.of(HostNetworkSettings.FORWARDING_TABLE, HostNetworkSettings.CONNECTOR_TABLE)) {
+          added.add(Rule.fromDevice(v6, device, table, HostNetworkSettings.PATH_PRIORITY - 1));
         }
-        added.forEach(each -> ip.add(new PlannedResource<>(each, reason)));
+      }
     }
+    added.forEach(each -> ip.add(new PlannedResource<>(each, reason)));
+  }
 
-    private static void addPathRules(
-            TrustedPayload<FabricSettings> settings,
-            TrustedPayload<NodeGrant> own,
-            HostNetworkSettings config,
-            List<PlannedResource<IpResource>> ip) {
-        var reason =
-                new PlanReason("routes select the direct or relayed path", List.of(own.record()));
-        ip.add(new PlannedResource<>(pathRule(false), reason));
-        if (settings.payload().hasV6()) {
-            ip.add(new PlannedResource<>(pathRule(true), reason));
-        }
-        var from = own.payload().fabricAddress();
-        var rules = new ArrayList<>(probeRules(from, config));
-        if (!own.payload().isConnector()) {
-            rules.addAll(probeRules(from, config.relayDevice(), HostNetworkSettings.RELAY_TABLE));
-        }
-        rules.forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
+  private static void addPathRules(
+      TrustedPayload<FabricSettings> settings,
+      TrustedPayload<NodeGrant> own,
+      HostNetworkSettings config,
+      List<PlannedResource<IpResource>> ip) {
+    var reason = new PlanReason("routes select the direct or relayed path", List.of(own.record()));
+    ip.add(new PlannedResource<>(pathRule(false), reason));
+    if (settings.payload().hasV6()) {
+      ip.add(new PlannedResource<>(pathRule(true), reason));
     }
+    var from = own.payload().fabricAddress();
+    var rules = new ArrayList<>(probeRules(from, config));
+    if (!own.payload().isConnector()) {
+      rules.addAll(probeRules(from, config.relayDevice(), HostNetworkSettings.RELAY_TABLE));
+    }
+    rules.forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
+  }
 
-    /** Returns the rules that keep the probes from a local address within the direct tunnels. */
-    static List<IpResource> probeRules(IpAddress from, HostNetworkSettings config) {
-        var rules =
-                new ArrayList<>(
-                        probeRules(from, config.directDevice(), HostNetworkSettings.PROBE_TABLE));
-        rules.add(Rule.rejectProbes(from, HostNetworkSettings.PROBE_PRIORITY + 1));
-        return rules;
-    }
+  /** Returns the rules that keep the probes from a local address within the direct tunnels. */
+  static List<IpResource> probeRules(IpAddress from, HostNetworkSettings config) {
+    var rules =
+        new ArrayList<>(probeRules(from, config.directDevice(), HostNetworkSettings.PROBE_TABLE));
+    rules.add(Rule.rejectProbes(from, HostNetworkSettings.PROBE_PRIORITY + 1));
+    return rules;
+  }
 
-    private static List<IpResource> probeRules(IpAddress from, String device, int table) {
-        int priority = HostNetworkSettings.PROBE_PRIORITY;
-        var rule = Rule.probes(from, table, priority);
-        return from.isV6()
-                ? List.of(rule, Rule.probeReplies(from, device, table, priority))
-                : List.of(rule);
-    }
+  private static List<IpResource> probeRules(IpAddress from, String device, int table) {
+    int priority = HostNetworkSettings.PROBE_PRIORITY;
+    var rule = Rule.probes(from, table, priority);
+    return from.isV6()
+        ? List.of(rule, Rule.probeReplies(from, device, table, priority))
+        : List.of(rule);
+  }
 
-    static IpResource pathRule(boolean v6) {
-        return Rule.toTable(v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
-    }
+  static IpResource pathRule(boolean v6) {
+    return Rule.toTable(v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
+  }
 }

@@ -25,24 +25,20 @@ import java.util.TreeMap;
  * @param hosts the address translation for traffic between pods and hosts on the other side
  */
 public record CloudAccessPlan(
-        List<IpAddress> gateways,
-        List<IpAddress> connectorAddresses,
-        SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
-        SortedMap<Cidr, List<IpAddress>> connectorsByRemotePrefix,
-        NodeAddressNatPlan hosts) {
+    List<IpAddress> gateways,
+    List<IpAddress> connectorAddresses,
+    SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
+    SortedMap<Cidr, List<IpAddress>> connectorsByRemotePrefix,
+    NodeAddressNatPlan hosts) {
 
-    public static final CloudAccessPlan NONE =
-            new CloudAccessPlan(
-                    List.of(),
-                    List.of(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    NodeAddressNatPlan.NONE);
+  public static final CloudAccessPlan NONE =
+      new CloudAccessPlan(
+          List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), NodeAddressNatPlan.NONE);
 
-    public CloudAccessPlan {
-        gateways = List.copyOf(gateways);
-        connectorAddresses = List.copyOf(connectorAddresses);
-        connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
-        connectorsByRemotePrefix = Immutable.sortedMap(connectorsByRemotePrefix);
-    }
+  public CloudAccessPlan {
+    gateways = List.copyOf(gateways);
+    connectorAddresses = List.copyOf(connectorAddresses);
+    connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
+    connectorsByRemotePrefix = Immutable.sortedMap(connectorsByRemotePrefix);
+  }
 }

@@ -34,226 +34,222 @@ import org.jspecify.annotations.Nullable;
  */
 final class CloudAccessPlanner {
 
-    static final String RULE = "cloud access is allowed by default";
+  static final String RULE = "cloud access is allowed by default";
 
-    private final NodeGrant own;
-    private final CloudNetwork cloud;
-    private final HostNetworkSettings config;
-    private final PlanReason reason;
-    private final ViewDiff viewDiff = new ViewDiff();
-    private final PerNodeEntryUnion<String, PlannedResource<IpResource>> ip =
-            new PerNodeEntryUnion<>();
-    private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> filter;
-    private final PerNodeEntryUnion<IpAddress, IpAddress> edgeGateways = new PerNodeEntryUnion<>();
-    private final PerNodeEntryUnion<Cidr, List<IpAddress>> connectorsByPrefix =
-            new PerNodeEntryUnion<>();
-    private final IncrementalCidrMerger openEdges = new IncrementalCidrMerger();
-    private final IncrementalResourceUnion<IpResource> allIp = new IncrementalResourceUnion<>();
-    private final IncrementalResourceUnion<FilterResource> allFilter =
-            new IncrementalResourceUnion<>();
-    private final SortedMap<IpAddress, IpAddress> localGateways;
-    private final SortedMap<IpAddress, IpAddress> cloudGateways;
-    private final Set<Subject> listedConnectors;
+  private final NodeGrant own;
+  private final CloudNetwork cloud;
+  private final HostNetworkSettings config;
+  private final PlanReason reason;
+  private final ViewDiff viewDiff = new ViewDiff();
+  private final PerNodeEntryUnion<String, PlannedResource<IpResource>> ip =
+      new PerNodeEntryUnion<>();
+  private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> filter;
+  private final PerNodeEntryUnion<IpAddress, IpAddress> edgeGateways = new PerNodeEntryUnion<>();
+  private final PerNodeEntryUnion<Cidr, List<IpAddress>> connectorsByPrefix =
+      new PerNodeEntryUnion<>();
+  private final IncrementalCidrMerger openEdges = new IncrementalCidrMerger();
+  private final IncrementalResourceUnion<IpResource> allIp = new IncrementalResourceUnion<>();
+  private final IncrementalResourceUnion<FilterResource> allFilter =
+      new IncrementalResourceUnion<>();
+  private final SortedMap<IpAddress, IpAddress> localGateways;
+  private final SortedMap<IpAddress, IpAddress> cloudGateways;
+  private final Set<Subject> listedConnectors;
 
-    CloudAccessPlanner(
-            TrustedPayload<FabricSettings> settings, NodeGrant own, HostNetworkSettings config) {
-        this.own = own;
-        this.cloud = settings.payload().cloud();
-        this.config = config;
-        this.reason = new PlanReason(RULE, List.of(settings.record()));
-        this.listedConnectors = settings.payload().connectors().keySet();
-        this.cloudGateways = PersistentSortedMap.copyOf(cloud.hosts());
-        this.localGateways = own.isEdge() ? hostsOf(own) : new TreeMap<>(cloud.hosts());
-        localGateways.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
-        this.filter = new PerNodeEntryUnion<>(fixedFilter());
+  CloudAccessPlanner(
+      TrustedPayload<FabricSettings> settings, NodeGrant own, HostNetworkSettings config) {
+    this.own = own;
+    this.cloud = settings.payload().cloud();
+    this.config = config;
+    this.reason = new PlanReason(RULE, List.of(settings.record()));
+    this.listedConnectors = settings.payload().connectors().keySet();
+    this.cloudGateways = PersistentSortedMap.copyOf(cloud.hosts());
+    this.localGateways = own.isEdge() ? hostsOf(own) : new TreeMap<>(cloud.hosts());
+    localGateways.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
+    this.filter = new PerNodeEntryUnion<>(fixedFilter());
+  }
+
+  /** Returns the plan with the additions for the view. */
+  Plan addTo(Plan plan, View view) {
+    if (own.access().denied()) {
+      return plan;
     }
+    var connectors = own.isConnector() ? List.<NodeGrant>of() : connectors(plan, view);
+    if (!own.isEdge()) {
+      updateEdges(plan, view);
+    }
+    return plan.with(
+        allIp.of(plan.ip(), ip.union()),
+        allFilter.of(plan.filter(), filter.union()),
+        own.isEdge() ? planEdge(connectors) : planCloudNode(connectors));
+  }
 
-    /** Returns the plan with the additions for the view. */
-    Plan addTo(Plan plan, View view) {
-        if (own.access().denied()) {
-            return plan;
+  /** Returns the filter resources that depend on no other node. */
+  private Map<String, PlannedResource<FilterResource>> fixedFilter() {
+    var fixed = new TreeMap<String, PlannedResource<FilterResource>>();
+    for (var there : config.supported(cloud.pods())) {
+      if (own.isEdge()) {
+        for (var here : own.podCidrs()) {
+          if (here.hasFamilyOf(there)) {
+            put(fixed, new AllowedCidrPair(here, there), reason);
+            put(fixed, new AllowedCidrPair(there, here), reason);
+          }
         }
-        var connectors = own.isConnector() ? List.<NodeGrant>of() : connectors(plan, view);
-        if (!own.isEdge()) {
-            updateEdges(plan, view);
+      } else if (own.isConnector() && cloud.usesForeignCni(own)) {
+        put(fixed, new FilterResource.CloudPodCidr(there), reason);
+      }
+    }
+    return fixed;
+  }
+
+  private CloudAccessPlan planEdge(List<NodeGrant> connectors) {
+    var remotePods = new TreeSet<>(config.supported(cloud.pods()));
+    connectors.forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
+    var hosts =
+        new NodeAddressNatPlan(
+            own.podCidrs(),
+            Cidr.merged(remotePods),
+            cloudGateways,
+            localGateways,
+            List.of(),
+            NodeAddressNatPlan.ApiServerRelay.NONE,
+            new TreeSet<>());
+    return new CloudAccessPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
+  }
+
+  private CloudAccessPlan planCloudNode(List<NodeGrant> connectors) {
+    boolean otherCni = cloud.usesForeignCni(own);
+    var gateways = otherCni ? cloud.probeAddresses(own) : List.<IpAddress>of();
+    return new CloudAccessPlan(
+        gateways,
+        otherCni ? probeAddresses(connectors.stream()) : List.of(),
+        connectorsByPrefix.union(),
+        new TreeMap<>(),
+        new NodeAddressNatPlan(
+            otherCni ? config.supported(cloud.pods()) : own.podCidrs(),
+            openEdges.merged(),
+            edgeGateways.union(),
+            localGateways,
+            gateways,
+            apiRelay(),
+            new TreeSet<>()));
+  }
+
+  private void updateEdges(Plan plan, View view) {
+    var changes = viewDiff.update(view);
+    var before = changes.before();
+    if (before != null) {
+      // All removals come first, because a prefix may have moved to another edge.
+      changes.grants().forEach(node -> openPods(before, node).forEach(openEdges::remove));
+    }
+    for (var node : changes.grants()) {
+      openPods(view, node).forEach(openEdges::add);
+      var edge = openEdge(view, node);
+      edgeGateways.put(node, edge == null ? Map.of() : hostsOf(edge));
+      if (cloud.usesForeignCni(own)) {
+        failClosed(node, view.grant(node));
+      }
+    }
+    if (cloud.usesForeignCni(own) && !own.isConnector()) {
+      boolean all = listedConnectors.stream().anyMatch(changes.grants()::contains);
+      var nodes = new HashSet<>(changes.grants());
+      nodes.addAll(all ? view.grants().keySet() : changes.relocated());
+      nodes.forEach(node -> connectorsByPrefix.put(node, routesTo(node, plan, view)));
+    }
+  }
+
+  /** Returns the grant of an edge that allows traffic with the cloud, or else null. */
+  private static @Nullable NodeGrant openEdge(View view, Subject node) {
+    var grant = view.nodeGrant(node);
+    return grant != null && grant.isEdge() && !grant.access().denied() ? grant : null;
+  }
+
+  private Set<Cidr> openPods(View view, Subject node) {
+    var edge = openEdge(view, node);
+    return edge == null ? Set.of() : Cidr.widest(config.supported(edge.podCidrs()));
+  }
+
+  private NodeAddressNatPlan.ApiServerRelay apiRelay() {
+    var gateways =
+        cloud.apiServers().keySet().stream()
+            .flatMap(server -> Cidr.gatewayFor(server, own.podCidrs()).stream())
+            .distinct()
+            .toList();
+    return own.isConnector()
+        ? new NodeAddressNatPlan.ApiServerRelay(gateways, cloud.apiServers())
+        : NodeAddressNatPlan.ApiServerRelay.NONE;
+  }
+
+  private void failClosed(Subject node, @Nullable TrustedPayload<NodeGrant> edge) {
+    var routes = new HashMap<String, PlannedResource<IpResource>>();
+    var rules = new HashMap<String, PlannedResource<FilterResource>>();
+    if (edge != null && edge.payload().isEdge()) {
+      var closed =
+          new PlanReason(
+              "fail closed: edges are reachable only through a connector", List.of(edge.record()));
+      for (var cidr : config.supported(edge.payload().podCidrs())) {
+        put(routes, Route.edge(cidr, null), closed);
+        if (own.isConnector()) {
+          put(rules, new FilterResource.ClusterCidr(cidr), closed);
+          if (!edge.payload().access().denied()) {
+            put(rules, new FilterResource.CloudReachableEdgeCidr(cidr), reason);
+          }
         }
-        return plan.with(
-                allIp.of(plan.ip(), ip.union()),
-                allFilter.of(plan.filter(), filter.union()),
-                own.isEdge() ? planEdge(connectors) : planCloudNode(connectors));
+      }
     }
+    ip.put(node, routes);
+    filter.put(node, rules);
+  }
 
-    /** Returns the filter resources that depend on no other node. */
-    private Map<String, PlannedResource<FilterResource>> fixedFilter() {
-        var fixed = new TreeMap<String, PlannedResource<FilterResource>>();
-        for (var there : config.supported(cloud.pods())) {
-            if (own.isEdge()) {
-                for (var here : own.podCidrs()) {
-                    if (here.hasFamilyOf(there)) {
-                        put(fixed, new AllowedCidrPair(here, there), reason);
-                        put(fixed, new AllowedCidrPair(there, here), reason);
-                    }
-                }
-            } else if (own.isConnector() && cloud.usesForeignCni(own)) {
-                put(fixed, new FilterResource.CloudPodCidr(there), reason);
-            }
-        }
-        return fixed;
+  /**
+   * Returns, for each prefix of an edge, the connector addresses in order of preference. The
+   * connector through which the edge sends comes first, so that replies take the same path.
+   */
+  private Map<Cidr, List<IpAddress>> routesTo(Subject node, Plan plan, View view) {
+    var routes = new HashMap<Cidr, List<IpAddress>>();
+    var edge = openEdge(view, node);
+    if (edge != null) {
+      var addresses =
+          probeAddresses(
+              ConnectorRanker.forReaching(node, view).stream()
+                  .filter(plan.peers()::containsKey)
+                  .map(each -> grant(view, each)));
+      config.supported(edge.podCidrs()).forEach(cidr -> routes.put(cidr, addresses));
     }
+    return routes;
+  }
 
-    private CloudAccessPlan planEdge(List<NodeGrant> connectors) {
-        var remotePods = new TreeSet<>(config.supported(cloud.pods()));
-        connectors.forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
-        var hosts =
-                new NodeAddressNatPlan(
-                        own.podCidrs(),
-                        Cidr.merged(remotePods),
-                        cloudGateways,
-                        localGateways,
-                        List.of(),
-                        NodeAddressNatPlan.ApiServerRelay.NONE,
-                        new TreeSet<>());
-        return new CloudAccessPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
-    }
+  private List<IpAddress> probeAddresses(Stream<NodeGrant> grants) {
+    return grants.flatMap(connector -> cloud.probeAddresses(connector).stream()).toList();
+  }
 
-    private CloudAccessPlan planCloudNode(List<NodeGrant> connectors) {
-        boolean otherCni = cloud.usesForeignCni(own);
-        var gateways = otherCni ? cloud.probeAddresses(own) : List.<IpAddress>of();
-        return new CloudAccessPlan(
-                gateways,
-                otherCni ? probeAddresses(connectors.stream()) : List.of(),
-                connectorsByPrefix.union(),
-                new TreeMap<>(),
-                new NodeAddressNatPlan(
-                        otherCni ? config.supported(cloud.pods()) : own.podCidrs(),
-                        openEdges.merged(),
-                        edgeGateways.union(),
-                        localGateways,
-                        gateways,
-                        apiRelay(),
-                        new TreeSet<>()));
-    }
+  /**
+   * Returns the grants of the connectors that this node can peer with. Only meaningful on a node
+   * that is not a connector.
+   */
+  private List<NodeGrant> connectors(Plan plan, View view) {
+    return listedConnectors.stream()
+        .flatMap(node ->
+            Stream.ofNullable(
+                plan.peers().getOrDefault(node, plan.assignment().unassigned().get(node))))
+        .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
+        .map(peer -> grant(view, peer.peer()))
+        .toList();
+  }
 
-    private void updateEdges(Plan plan, View view) {
-        var changes = viewDiff.update(view);
-        var before = changes.before();
-        if (before != null) {
-            // All removals come first, because a prefix may have moved to another edge.
-            changes.grants().forEach(node -> openPods(before, node).forEach(openEdges::remove));
-        }
-        for (var node : changes.grants()) {
-            openPods(view, node).forEach(openEdges::add);
-            var edge = openEdge(view, node);
-            edgeGateways.put(node, edge == null ? Map.of() : hostsOf(edge));
-            if (cloud.usesForeignCni(own)) {
-                failClosed(node, view.grant(node));
-            }
-        }
-        if (cloud.usesForeignCni(own) && !own.isConnector()) {
-            boolean all = listedConnectors.stream().anyMatch(changes.grants()::contains);
-            var nodes = new HashSet<>(changes.grants());
-            nodes.addAll(all ? view.grants().keySet() : changes.relocated());
-            nodes.forEach(node -> connectorsByPrefix.put(node, routesTo(node, plan, view)));
-        }
-    }
+  private static NodeGrant grant(View view, Subject node) {
+    return TunnelEnd.withoutEndpoints(view, node).payload();
+  }
 
-    /** Returns the grant of an edge that allows traffic with the cloud, or else null. */
-    private static @Nullable NodeGrant openEdge(View view, Subject node) {
-        var grant = view.nodeGrant(node);
-        return grant != null && grant.isEdge() && !grant.access().denied() ? grant : null;
+  private static SortedMap<IpAddress, IpAddress> hostsOf(NodeGrant edge) {
+    var hosts = new TreeMap<IpAddress, IpAddress>();
+    for (var address : edge.access().addresses()) {
+      Cidr.gatewayFor(address, edge.podCidrs()).ifPresent(gateway -> hosts.put(address, gateway));
     }
+    return hosts;
+  }
 
-    private Set<Cidr> openPods(View view, Subject node) {
-        var edge = openEdge(view, node);
-        return edge == null ? Set.of() : Cidr.widest(config.supported(edge.podCidrs()));
-    }
-
-    private NodeAddressNatPlan.ApiServerRelay apiRelay() {
-        var gateways =
-                cloud.apiServers().keySet().stream()
-                        .flatMap(server -> Cidr.gatewayFor(server, own.podCidrs()).stream())
-                        .distinct()
-                        .toList();
-        return own.isConnector()
-                ? new NodeAddressNatPlan.ApiServerRelay(gateways, cloud.apiServers())
-                : NodeAddressNatPlan.ApiServerRelay.NONE;
-    }
-
-    private void failClosed(Subject node, @Nullable TrustedPayload<NodeGrant> edge) {
-        var routes = new HashMap<String, PlannedResource<IpResource>>();
-        var rules = new HashMap<String, PlannedResource<FilterResource>>();
-        if (edge != null && edge.payload().isEdge()) {
-            var closed =
-                    new PlanReason(
-                            "fail closed: edges are reachable only through a connector",
-                            List.of(edge.record()));
-            for (var cidr : config.supported(edge.payload().podCidrs())) {
-                put(routes, Route.edge(cidr, null), closed);
-                if (own.isConnector()) {
-                    put(rules, new FilterResource.ClusterCidr(cidr), closed);
-                    if (!edge.payload().access().denied()) {
-                        put(rules, new FilterResource.CloudReachableEdgeCidr(cidr), reason);
-                    }
-                }
-            }
-        }
-        ip.put(node, routes);
-        filter.put(node, rules);
-    }
-
-    /**
-     * Returns, for each prefix of an edge, the connector addresses in order of preference. The
-     * connector through which the edge sends comes first, so that replies take the same path.
-     */
-    private Map<Cidr, List<IpAddress>> routesTo(Subject node, Plan plan, View view) {
-        var routes = new HashMap<Cidr, List<IpAddress>>();
-        var edge = openEdge(view, node);
-        if (edge != null) {
-            var addresses =
-                    probeAddresses(
-                            ConnectorRanker.forReaching(node, view).stream()
-                                    .filter(plan.peers()::containsKey)
-                                    .map(each -> grant(view, each)));
-            config.supported(edge.podCidrs()).forEach(cidr -> routes.put(cidr, addresses));
-        }
-        return routes;
-    }
-
-    private List<IpAddress> probeAddresses(Stream<NodeGrant> grants) {
-        return grants.flatMap(connector -> cloud.probeAddresses(connector).stream()).toList();
-    }
-
-    /**
-     * Returns the grants of the connectors that this node can peer with. Only meaningful on a node
-     * that is not a connector.
-     */
-    private List<NodeGrant> connectors(Plan plan, View view) {
-        return listedConnectors.stream()
-                .flatMap(node ->
-                        Stream.ofNullable(
-                                plan.peers()
-                                        .getOrDefault(
-                                                node, plan.assignment().unassigned().get(node))))
-                .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
-                .map(peer -> grant(view, peer.peer()))
-                .toList();
-    }
-
-    private static NodeGrant grant(View view, Subject node) {
-        return TunnelEnd.withoutEndpoints(view, node).payload();
-    }
-
-    private static SortedMap<IpAddress, IpAddress> hostsOf(NodeGrant edge) {
-        var hosts = new TreeMap<IpAddress, IpAddress>();
-        for (var address : edge.access().addresses()) {
-            Cidr.gatewayFor(address, edge.podCidrs())
-                    .ifPresent(gateway -> hosts.put(address, gateway));
-        }
-        return hosts;
-    }
-
-    private static <R extends HostResource> void put(
-            Map<String, PlannedResource<R>> all, R resource, PlanReason reason) {
-        all.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
-    }
+  private static <R extends HostResource> void put(
+      Map<String, PlannedResource<R>> all, R resource, PlanReason reason) {
+    all.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+  }
 }

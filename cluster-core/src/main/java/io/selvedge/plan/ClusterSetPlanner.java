@@ -22,97 +22,94 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ClusterSetPlanner {
-    private final HostNetworkSettings config;
+  private final HostNetworkSettings config;
 
-    private @Nullable Inputs inputs;
-    private @Nullable ClusterSetHostResources resources;
-    private @Nullable Plan result;
-    private IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
-    private IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
+  private @Nullable Inputs inputs;
+  private @Nullable ClusterSetHostResources resources;
+  private @Nullable Plan result;
+  private IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
+  private IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
 
-    /**
-     * The parts of a view on which the resources depend, apart from the grants of the local nodes.
-     *
-     * @param exposed the exposed prefixes of this cluster's pods that the node must block
-     * @param own null if the node has no usable grant
-     * @param routes the clusters that each connector reaches; only on a node that reaches the
-     *     connectors through another CNI plugin
-     */
-    record Inputs(
-            Subject self,
-            ClusterSetView set,
-            SortedSet<Cidr> exposed,
-            FabricSettings settings,
-            @Nullable NodeGrant own,
-            SortedMap<Subject, TrustedPayload<NodeGrant>> connectors,
-            SortedMap<Subject, RemoteClusterRoutes> routes) {}
+  /**
+   * The parts of a view on which the resources depend, apart from the grants of the local nodes.
+   *
+   * @param exposed the exposed prefixes of this cluster's pods that the node must block
+   * @param own null if the node has no usable grant
+   * @param routes the clusters that each connector reaches; only on a node that reaches the
+   *     connectors through another CNI plugin
+   */
+  record Inputs(
+      Subject self,
+      ClusterSetView set,
+      SortedSet<Cidr> exposed,
+      FabricSettings settings,
+      @Nullable NodeGrant own,
+      SortedMap<Subject, TrustedPayload<NodeGrant>> connectors,
+      SortedMap<Subject, RemoteClusterRoutes> routes) {}
 
-    ClusterSetPlanner(HostNetworkSettings config) {
-        this.config = config;
+  ClusterSetPlanner(HostNetworkSettings config) {
+    this.config = config;
+  }
+
+  /** Returns the plan with the resources for other clusters, or the same plan if there are none. */
+  Plan addTo(Plan plan, View view) {
+    var settings = view.fabricSettings();
+    if (settings == null || !view.clusterSet().failsClosed()) {
+      reset();
+      return plan;
     }
-
-    /**
-     * Returns the plan with the resources for other clusters, or the same plan if there are none.
-     */
-    Plan addTo(Plan plan, View view) {
-        var settings = view.fabricSettings();
-        if (settings == null || !view.clusterSet().failsClosed()) {
-            reset();
-            return plan;
-        }
-        var routes = new TreeMap<Subject, RemoteClusterRoutes>();
-        if (!plan.cloud().connectorAddresses().isEmpty()) {
-            settings.connectors()
-                    .keySet()
-                    .forEach(connector -> routes.put(connector, view.clusterRoutes(connector)));
-        }
-        var connectors = new TreeMap<>(view.cloudGrants());
-        connectors.values().removeIf(grant -> !grant.payload().isConnector());
-        var own = plan.ownAddress() == null ? null : view.nodeGrant(plan.self());
-        var next =
-                new Inputs(
-                        plan.self(),
-                        view.clusterSet(),
-                        view.clusterSetRules().exposedCidrs(),
-                        settings,
-                        own,
-                        connectors,
-                        routes);
-        if (resources == null || !next.equals(inputs)) {
-            resources = new ClusterSetHostResources(next, config);
-        }
-        inputs = next;
-        resources.update(view.grants());
-        var merged = merge(plan, resources);
-        if (result == null || !merged.equals(result)) {
-            result = merged;
-        }
-        return result;
+    var routes = new TreeMap<Subject, RemoteClusterRoutes>();
+    if (!plan.cloud().connectorAddresses().isEmpty()) {
+      settings
+          .connectors()
+          .keySet()
+          .forEach(connector -> routes.put(connector, view.clusterRoutes(connector)));
     }
-
-    void reset() {
-        if (resources != null) {
-            inputs = null;
-            resources = null;
-            result = null;
-            ip = new IncrementalResourceUnion<>();
-            filter = new IncrementalResourceUnion<>();
-        }
+    var connectors = new TreeMap<>(view.cloudGrants());
+    connectors.values().removeIf(grant -> !grant.payload().isConnector());
+    var own = plan.ownAddress() == null ? null : view.nodeGrant(plan.self());
+    var next =
+        new Inputs(
+            plan.self(),
+            view.clusterSet(),
+            view.clusterSetRules().exposedCidrs(),
+            settings,
+            own,
+            connectors,
+            routes);
+    if (resources == null || !next.equals(inputs)) {
+      resources = new ClusterSetHostResources(next, config);
     }
-
-    private Plan merge(Plan plan, ClusterSetHostResources added) {
-        var allFilter = filter.of(plan.filter(), added.filter());
-        for (var planned : Plan.ofType(plan.filter(), FixedRules.class)) {
-            if (planned.resource() instanceof FixedRules rules) {
-                var extended = rules.inClusterSet(added.hasOverlay(), added.translation());
-                allFilter =
-                        allFilter
-                                .with(rules.key(), null)
-                                .with(
-                                        extended.key(),
-                                        new PlannedResource<>(extended, planned.reason()));
-            }
-        }
-        return plan.with(ip.of(plan.ip(), added.ip()), allFilter, added.addTo(plan.cloud()));
+    inputs = next;
+    resources.update(view.grants());
+    var merged = merge(plan, resources);
+    if (result == null || !merged.equals(result)) {
+      result = merged;
     }
+    return result;
+  }
+
+  void reset() {
+    if (resources != null) {
+      inputs = null;
+      resources = null;
+      result = null;
+      ip = new IncrementalResourceUnion<>();
+      filter = new IncrementalResourceUnion<>();
+    }
+  }
+
+  private Plan merge(Plan plan, ClusterSetHostResources added) {
+    var allFilter = filter.of(plan.filter(), added.filter());
+    for (var planned : Plan.ofType(plan.filter(), FixedRules.class)) {
+      if (planned.resource() instanceof FixedRules rules) {
+        var extended = rules.inClusterSet(added.hasOverlay(), added.translation());
+        allFilter =
+            allFilter
+                .with(rules.key(), null)
+                .with(extended.key(), new PlannedResource<>(extended, planned.reason()));
+      }
+    }
+    return plan.with(ip.of(plan.ip(), added.ip()), allFilter, added.addTo(plan.cloud()));
+  }
 }

@@ -14,14 +14,14 @@ import java.util.SortedSet;
  * @param mtu the MTU of pod interfaces, in bytes
  */
 public record Conflist(String name, String bridge, int mtu, SortedSet<Cidr> podCidrs)
-        implements HostResource {
-    public Conflist {
-        podCidrs = Immutable.sortedSet(podCidrs);
-    }
+    implements HostResource {
+  public Conflist {
+    podCidrs = Immutable.sortedSet(podCidrs);
+  }
 
-    @Override
-    public String key() {
-        var cidrs = Texts.join(",", podCidrs);
-        return "conflist %s bridge %s mtu %d pods %s".formatted(name, bridge, mtu, cidrs);
-    }
+  @Override
+  public String key() {
+    var cidrs = Texts.join(",", podCidrs);
+    return "conflist %s bridge %s mtu %d pods %s".formatted(name, bridge, mtu, cidrs);
+  }
 }

@@ -16,7 +16,7 @@ import java.util.List;
  *     can replace a failed connector without the authority.
  */
 public record ConnectorAssignment(
-        List<Subject> preferred, int wanted, PersistentSortedMap<Subject, PeerPlan> unassigned) {
-    public static final ConnectorAssignment NONE =
-            new ConnectorAssignment(List.of(), Integer.MAX_VALUE, PersistentSortedMap.empty());
+    List<Subject> preferred, int wanted, PersistentSortedMap<Subject, PeerPlan> unassigned) {
+  public static final ConnectorAssignment NONE =
+      new ConnectorAssignment(List.of(), Integer.MAX_VALUE, PersistentSortedMap.empty());
 }

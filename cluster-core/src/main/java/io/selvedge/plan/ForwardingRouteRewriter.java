@@ -17,52 +17,49 @@ import org.jspecify.annotations.Nullable;
  * down.
  */
 public final class ForwardingRouteRewriter {
-    private ForwardingRouteRewriter() {}
+  private ForwardingRouteRewriter() {}
 
-    /**
-     * Returns the plan with each edge's routes through the first of its connectors that is
-     * reachable.
-     */
-    public static Plan of(Plan plan, View view, Set<Subject> reachable) {
-        var connectors = plan.assignment().preferred();
-        long reached = connectors.stream().filter(reachable::contains).count();
-        if (!plan.isForwarding() || reached == 0 || reached == connectors.size() - 1) {
-            return plan;
-        }
-        var ip = PersistentSortedMap.copyOf(plan.ip());
-        var reason = new PlanReason("the node's first connector is unreachable", List.of());
-        for (var peers : List.of(plan.peers(), plan.assignment().unassigned())) {
-            for (var peer : peers.values()) {
-                var listed = view.connectorsOf(peer.peer());
-                var first = through(listed.stream(), plan, view);
-                var hop = through(listed.stream().filter(reachable::contains), plan, view);
-                if (first == null || hop == null || hop.equals(first)) {
-                    continue;
-                }
-                for (var path : peer.routes()) {
-                    var planned = path.forwarded(HostNetworkSettings.FORWARDING_TABLE, first).key();
-                    if (ip.containsKey(planned)) {
-                        var route = path.forwarded(HostNetworkSettings.FORWARDING_TABLE, hop);
-                        ip =
-                                ip.with(planned, null)
-                                        .with(route.key(), new PlannedResource<>(route, reason));
-                    }
-                }
-            }
-        }
-        return plan.with(ip, plan.filter(), plan.cloud());
+  /**
+   * Returns the plan with each edge's routes through the first of its connectors that is reachable.
+   */
+  public static Plan of(Plan plan, View view, Set<Subject> reachable) {
+    var connectors = plan.assignment().preferred();
+    long reached = connectors.stream().filter(reachable::contains).count();
+    if (!plan.isForwarding() || reached == 0 || reached == connectors.size() - 1) {
+      return plan;
     }
+    var ip = PersistentSortedMap.copyOf(plan.ip());
+    var reason = new PlanReason("the node's first connector is unreachable", List.of());
+    for (var peers : List.of(plan.peers(), plan.assignment().unassigned())) {
+      for (var peer : peers.values()) {
+        var listed = view.connectorsOf(peer.peer());
+        var first = through(listed.stream(), plan, view);
+        var hop = through(listed.stream().filter(reachable::contains), plan, view);
+        if (first == null || hop == null || hop.equals(first)) {
+          continue;
+        }
+        for (var path : peer.routes()) {
+          var planned = path.forwarded(HostNetworkSettings.FORWARDING_TABLE, first).key();
+          if (ip.containsKey(planned)) {
+            var route = path.forwarded(HostNetworkSettings.FORWARDING_TABLE, hop);
+            ip = ip.with(planned, null).with(route.key(), new PlannedResource<>(route, reason));
+          }
+        }
+      }
+    }
+    return plan.with(ip, plan.filter(), plan.cloud());
+  }
 
-    /** Returns the outer addresses for the first of the nodes that is a connector. */
-    private static IpResource.@Nullable Encapsulation through(
-            Stream<Subject> nodes, Plan plan, View view) {
-        return nodes.filter(plan.assignment().preferred()::contains)
-                .flatMap(node -> Stream.ofNullable(view.grant(node)))
-                .findFirst()
-                .map(grant ->
-                        new IpResource.Encapsulation(
-                                Objects.requireNonNull(plan.ownAddress()),
-                                grant.payload().fabricAddress()))
-                .orElse(null);
-    }
+  /** Returns the outer addresses for the first of the nodes that is a connector. */
+  private static IpResource.@Nullable Encapsulation through(
+      Stream<Subject> nodes, Plan plan, View view) {
+    return nodes
+        .filter(plan.assignment().preferred()::contains)
+        .flatMap(node -> Stream.ofNullable(view.grant(node)))
+        .findFirst()
+        .map(grant ->
+            new IpResource.Encapsulation(
+                Objects.requireNonNull(plan.ownAddress()), grant.payload().fabricAddress()))
+        .orElse(null);
+  }
 }

@@ -13,12 +13,12 @@ import java.util.TreeSet;
  * resources sort together.
  */
 public interface HostResource {
-    String key();
+  String key();
 
-    /** Returns the keys of the resources. */
-    static SortedSet<String> keys(Collection<? extends HostResource> resources) {
-        var keys = new TreeSet<String>();
-        resources.forEach(each -> keys.add(each.key()));
-        return keys;
-    }
+  /** Returns the keys of the resources. */
+  static SortedSet<String> keys(Collection<? extends HostResource> resources) {
+    var keys = new TreeSet<String>();
+    resources.forEach(each -> keys.add(each.key()));
+    return keys;
+  }
 }

@@ -18,55 +18,54 @@ import java.util.TreeMap;
  * @param add the resources that are planned but do not exist, sorted by key
  */
 public record HostResourceDiff<R extends HostResource>(
-        List<HostResource> remove, List<PlannedResource<R>> add) {
+    List<HostResource> remove, List<PlannedResource<R>> add) {
 
-    public HostResourceDiff {
-        remove = List.copyOf(remove);
-        add = List.copyOf(add);
-    }
+  public HostResourceDiff {
+    remove = List.copyOf(remove);
+    add = List.copyOf(add);
+  }
 
-    /** Compares the observed resources with the desired resources by their keys. */
-    public static <R extends HostResource> HostResourceDiff<R> between(
-            Collection<? extends HostResource> observed,
-            SortedMap<String, PlannedResource<R>> desired) {
-        var unplanned = new HashMap<String, HostResource>();
-        observed.forEach(each -> unplanned.put(each.key(), each));
-        var add = new ArrayList<PlannedResource<R>>();
-        desired.forEach((key, planned) -> {
-            if (unplanned.remove(key) == null) {
-                add.add(planned);
-            }
-        });
-        return new HostResourceDiff<>(List.copyOf(new TreeMap<>(unplanned).values()), add);
-    }
+  /** Compares the observed resources with the desired resources by their keys. */
+  public static <R extends HostResource> HostResourceDiff<R> between(
+      Collection<? extends HostResource> observed, SortedMap<String, PlannedResource<R>> desired) {
+    var unplanned = new HashMap<String, HostResource>();
+    observed.forEach(each -> unplanned.put(each.key(), each));
+    var add = new ArrayList<PlannedResource<R>>();
+    desired.forEach((key, planned) -> {
+      if (unplanned.remove(key) == null) {
+        add.add(planned);
+      }
+    });
+    return new HostResourceDiff<>(List.copyOf(new TreeMap<>(unplanned).values()), add);
+  }
 
-    /** Returns the resources of one type that must be added. */
-    public <T> List<T> added(Class<T> type) {
-        return add.stream()
-                .map(PlannedResource::resource)
-                .filter(type::isInstance)
-                .map(type::cast)
-                .toList();
-    }
+  /** Returns the resources of one type that must be added. */
+  public <T> List<T> added(Class<T> type) {
+    return add.stream()
+        .map(PlannedResource::resource)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
 
-    /** Returns the resources of one type that must be removed. */
-    public <T> List<T> removed(Class<T> type) {
-        return remove.stream().filter(type::isInstance).map(type::cast).toList();
-    }
+  /** Returns the resources of one type that must be removed. */
+  public <T> List<T> removed(Class<T> type) {
+    return remove.stream().filter(type::isInstance).map(type::cast).toList();
+  }
 
-    /** Returns the resources that exist once this diff has been applied to the observed ones. */
-    public List<R> appliedTo(Collection<? extends R> observed) {
-        var after = new ArrayList<R>(observed);
-        after.removeIf(Set.copyOf(remove)::contains);
-        add.forEach(planned -> after.add(planned.resource()));
-        return after;
-    }
+  /** Returns the resources that exist once this diff has been applied to the observed ones. */
+  public List<R> appliedTo(Collection<? extends R> observed) {
+    var after = new ArrayList<R>(observed);
+    after.removeIf(Set.copyOf(remove)::contains);
+    add.forEach(planned -> after.add(planned.resource()));
+    return after;
+  }
 
-    public boolean isEmpty() {
-        return remove.isEmpty() && add.isEmpty();
-    }
+  public boolean isEmpty() {
+    return remove.isEmpty() && add.isEmpty();
+  }
 
-    public int size() {
-        return remove.size() + add.size();
-    }
+  public int size() {
+    return remove.size() + add.size();
+  }
 }

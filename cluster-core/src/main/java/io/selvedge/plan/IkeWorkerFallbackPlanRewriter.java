@@ -11,28 +11,27 @@ import java.util.Set;
  * IkeWorkerDaemon} is unreachable.
  */
 public final class IkeWorkerFallbackPlanRewriter {
-    private IkeWorkerFallbackPlanRewriter() {}
+  private IkeWorkerFallbackPlanRewriter() {}
 
-    /**
-     * Returns the plan with the tunnels to the given connectors addressed to their main IKE daemons
-     * instead of their workers. Returns the same plan if none of these tunnels uses a worker.
-     */
-    public static Plan of(Plan plan, Set<Subject> connectors) {
-        var moved = new ArrayList<PeerPlan>();
-        for (var connector : connectors) {
-            var peer = plan.peers().get(connector);
-            var connection = peer == null ? null : peer.toMainDaemon();
-            var assigned = peer == null ? null : peer.alternates().assigned();
-            if (peer != null && connection != null && assigned != null && connection.initiator()) {
-                moved.add(
-                        peer.withConnection(
-                                connection,
-                                ("using the main IKE daemon because UDP port %d is"
-                                                + " unreachable")
-                                        .formatted(assigned.worker().port()),
-                                peer.alternates()));
-            }
-        }
-        return plan.withConnectors(moved);
+  /**
+   * Returns the plan with the tunnels to the given connectors addressed to their main IKE daemons
+   * instead of their workers. Returns the same plan if none of these tunnels uses a worker.
+   */
+  public static Plan of(Plan plan, Set<Subject> connectors) {
+    var moved = new ArrayList<PeerPlan>();
+    for (var connector : connectors) {
+      var peer = plan.peers().get(connector);
+      var connection = peer == null ? null : peer.toMainDaemon();
+      var assigned = peer == null ? null : peer.alternates().assigned();
+      if (peer != null && connection != null && assigned != null && connection.initiator()) {
+        moved.add(
+            peer.withConnection(
+                connection,
+                ("using the main IKE daemon because UDP port %d is" + " unreachable")
+                    .formatted(assigned.worker().port()),
+                peer.alternates()));
+      }
     }
+    return plan.withConnectors(moved);
+  }
 }

@@ -10,38 +10,38 @@ import io.selvedge.model.PersistentSortedSet;
  * thread-safe.
  */
 final class IncrementalCidrMerger {
-    private PersistentSortedSet<Cidr> merged = PersistentSortedSet.empty();
+  private PersistentSortedSet<Cidr> merged = PersistentSortedSet.empty();
 
-    PersistentSortedSet<Cidr> merged() {
-        return merged;
-    }
+  PersistentSortedSet<Cidr> merged() {
+    return merged;
+  }
 
-    /** Adds a prefix that overlaps none of the others. */
-    void add(Cidr prefix) {
-        var block = prefix;
-        while (block.length() > 0 && merged.contains(otherHalf(block))) {
-            merged = merged.with(otherHalf(block), false);
-            block = parent(block);
-        }
-        merged = merged.with(block, true);
+  /** Adds a prefix that overlaps none of the others. */
+  void add(Cidr prefix) {
+    var block = prefix;
+    while (block.length() > 0 && merged.contains(otherHalf(block))) {
+      merged = merged.with(otherHalf(block), false);
+      block = parent(block);
     }
+    merged = merged.with(block, true);
+  }
 
-    /** Removes a prefix that was added before. */
-    void remove(Cidr prefix) {
-        var block = prefix;
-        while (!merged.contains(block)) {
-            merged = merged.with(otherHalf(block), true);
-            block = parent(block);
-        }
-        merged = merged.with(block, false);
+  /** Removes a prefix that was added before. */
+  void remove(Cidr prefix) {
+    var block = prefix;
+    while (!merged.contains(block)) {
+      merged = merged.with(otherHalf(block), true);
+      block = parent(block);
     }
+    merged = merged.with(block, false);
+  }
 
-    private static Cidr parent(Cidr block) {
-        return Cidr.of(block.base(), block.length() - 1);
-    }
+  private static Cidr parent(Cidr block) {
+    return Cidr.of(block.base(), block.length() - 1);
+  }
 
-    private static Cidr otherHalf(Cidr block) {
-        var parent = parent(block);
-        return parent.block(block.length(), parent.base().equals(block.base()) ? 1 : 0);
-    }
+  private static Cidr otherHalf(Cidr block) {
+    var parent = parent(block);
+    return parent.block(block.length(), parent.base().equals(block.base()) ? 1 : 0);
+  }
 }

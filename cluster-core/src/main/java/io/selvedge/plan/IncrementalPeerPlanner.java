@@ -28,228 +28,211 @@ import org.jspecify.annotations.Nullable;
  * plans can share them.
  */
 final class IncrementalPeerPlanner {
-    private final Subject self;
-    private final HostNetworkSettings config;
-    private final Map<Subject, CachedPeer> cache = new HashMap<>();
-    private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
-    private PersistentSortedMap<Subject, PeerPlan> unassigned = PersistentSortedMap.empty();
-    private PerNodeEntryUnion<String, PlannedResource<IpResource>> forwarding =
-            new PerNodeEntryUnion<>();
-    private PerNodeEntryUnion<String, PlannedResource<FilterResource>> endToEnd =
-            new PerNodeEntryUnion<>();
-    private final Map<IkeDaemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
-            resources = new EnumMap<>(IkeDaemon.class);
-    private @Nullable TrustedPayload<NodeGrant> own;
-    private @Nullable TrustedPayload<FabricSettings> settings;
+  private final Subject self;
+  private final HostNetworkSettings config;
+  private final Map<Subject, CachedPeer> cache = new HashMap<>();
+  private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
+  private PersistentSortedMap<Subject, PeerPlan> unassigned = PersistentSortedMap.empty();
+  private PerNodeEntryUnion<String, PlannedResource<IpResource>> forwarding =
+      new PerNodeEntryUnion<>();
+  private PerNodeEntryUnion<String, PlannedResource<FilterResource>> endToEnd =
+      new PerNodeEntryUnion<>();
+  private final Map<IkeDaemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
+      resources = new EnumMap<>(IkeDaemon.class);
+  private @Nullable TrustedPayload<NodeGrant> own;
+  private @Nullable TrustedPayload<FabricSettings> settings;
 
-    IncrementalPeerPlanner(Subject self, HostNetworkSettings config) {
-        this.self = self;
-        this.config = config;
+  IncrementalPeerPlanner(Subject self, HostNetworkSettings config) {
+    this.self = self;
+    this.config = config;
+  }
+
+  /** All inputs on which the plan for one peer depends. */
+  private record Inputs(
+      Peering peering, TunnelEnd here, TunnelEnd there, TrustedPayload<FabricSettings> settings) {}
+
+  /** A planned IKE connection with its resource key. */
+  private record KeyedConnection(String key, PlannedResource<IpsecResource> connection) {
+    static @Nullable KeyedConnection of(PeerPlan plan) {
+      var connection = plan.connection();
+      return connection == null
+          ? null
+          : new KeyedConnection(connection.key(), new PlannedResource<>(connection, plan.reason()));
     }
+  }
 
-    /** All inputs on which the plan for one peer depends. */
-    private record Inputs(
-            Peering peering,
-            TunnelEnd here,
-            TunnelEnd there,
-            TrustedPayload<FabricSettings> settings) {}
-
-    /** A planned IKE connection with its resource key. */
-    private record KeyedConnection(String key, PlannedResource<IpsecResource> connection) {
-        static @Nullable KeyedConnection of(PeerPlan plan) {
-            var connection = plan.connection();
-            return connection == null
-                    ? null
-                    : new KeyedConnection(
-                            connection.key(), new PlannedResource<>(connection, plan.reason()));
-        }
-    }
-
-    /** The cached plan for a peer, with the inputs from which it was computed. */
-    private record CachedPeer(Inputs inputs, PeerPlan plan, @Nullable KeyedConnection keyed) {
-        static CachedPeer of(Inputs inputs, PeerPlan plan) {
-            return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
-        }
-
-        /**
-         * Returns a copy with new inputs and the same plan, for use when the inputs changed but the
-         * resulting plan did not.
-         */
-        CachedPeer withInputs(Inputs other) {
-            return new CachedPeer(other, plan, keyed);
-        }
-    }
-
-    PersistentSortedMap<Subject, PeerPlan> plans() {
-        return plans;
-    }
-
-    /** Returns the {@link ConnectorAssignment#unassigned} peers. */
-    PersistentSortedMap<Subject, PeerPlan> unassigned() {
-        return unassigned;
-    }
-
-    /** Returns the routes with which a connector forwards packets to other connectors. */
-    PersistentSortedMap<String, PlannedResource<IpResource>> forwardingRoutes() {
-        return forwarding.union();
-    }
-
-    /** Returns the {@link FilterResource.EndToEndCidr}s of all peers. */
-    PersistentSortedMap<String, PlannedResource<FilterResource>> endToEndCidrs() {
-        return endToEnd.union();
-    }
-
-    private static Map<String, PlannedResource<FilterResource>> cidrsOf(@Nullable PeerPlan tunnel) {
-        return tunnel == null
-                ? Map.of()
-                : Plan.byKey(
-                        tunnel.routes().stream()
-                                .map(route ->
-                                        new PlannedResource<FilterResource>(
-                                                new FilterResource.EndToEndCidr(route.to()),
-                                                tunnel.reason()))
-                                .toList());
-    }
-
-    PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(IkeDaemon daemon) {
-        return resources.getOrDefault(daemon, PersistentSortedMap.empty());
-    }
-
-    void reset() {
-        cache.clear();
-        plans = PersistentSortedMap.empty();
-        unassigned = PersistentSortedMap.empty();
-        forwarding = new PerNodeEntryUnion<>();
-        endToEnd = new PerNodeEntryUnion<>();
-        resources.clear();
-        own = null;
-        settings = null;
-    }
-
-    void update(
-            View view,
-            TrustedPayload<FabricSettings> settings,
-            TrustedPayload<NodeGrant> own,
-            Changes changes) {
-        var resolver = new PeeringResolver(self, own.payload(), view, settings.payload());
-        boolean replanAll =
-                !own.equals(this.own)
-                        || !settings.equals(this.settings)
-                        || resolver.isAffectedBy(changes);
-        var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
-        toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
-        var here =
-                new TunnelEnd(
-                        self,
-                        own,
-                        view.endpoint(self),
-                        view.observation(self),
-                        view.mapping(self),
-                        List.of());
-
-        var planner = new TunnelPlanner(settings, config);
-        var updates = new TreeMap<Subject, @Nullable CachedPeer>();
-        toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
-        apply(updates, own);
-        for (var node : toReplan) {
-            var cached = cache.get(node);
-            var plan = cached == null ? null : cached.plan();
-            boolean unused = plan != null && resolver.isUnassigned(node);
-            plans = plans.with(node, unused ? null : plan);
-            unassigned = unassigned.with(node, unused ? plan : null);
-            forwarding.put(
-                    node, plan == null ? Map.of() : planner.forwardingRoutes(here, node, view));
-            endToEnd.put(node, cidrsOf(plan == null ? null : plan.alternates().endToEnd()));
-        }
-        this.own = own;
-        this.settings = settings;
-    }
-
-    private void replan(
-            TunnelPlanner planner,
-            Subject node,
-            @Nullable Peering peering,
-            TunnelEnd here,
-            View view,
-            SortedMap<Subject, @Nullable CachedPeer> updates) {
-        var known = cache.get(node);
-        if (peering == null) {
-            if (known != null) {
-                updates.put(node, null);
-            }
-            return;
-        }
-        boolean needsEndpoints = peering.kind() != PeerPlan.PeeringReason.CONNECTOR;
-        var inputs =
-                new Inputs(
-                        peering,
-                        needsEndpoints
-                                ? here
-                                : new TunnelEnd(self, here.grant(), null, null, null, List.of()),
-                        needsEndpoints
-                                ? TunnelEnd.of(view, node)
-                                : TunnelEnd.withoutEndpoints(view, node),
-                        planner.settings());
-        if (known == null || !known.inputs().equals(inputs)) {
-            var plan = planner.plan(peering, inputs.here(), inputs.there());
-            if (known != null && known.plan().equals(plan)) {
-                cache.put(node, known.withInputs(inputs));
-            } else {
-                updates.put(node, CachedPeer.of(inputs, plan));
-            }
-        }
-    }
-
-    private void apply(
-            SortedMap<Subject, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
-        if (!own.equals(this.own)) {
-            for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
-                resources.put(daemon, withKey(daemon, own));
-            }
-        }
-        if (updates.isEmpty()) {
-            return;
-        }
-        var before = new ArrayList<@Nullable CachedPeer>();
-        updates.forEach(
-                (node, now) -> before.add(now == null ? cache.remove(node) : cache.put(node, now)));
-        for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
-            resources.put(daemon, replaceConnections(daemon, before, updates.values()));
-        }
-    }
-
-    private PersistentSortedMap<String, PlannedResource<IpsecResource>> withKey(
-            IkeDaemon daemon, TrustedPayload<NodeGrant> now) {
-        var key = new LocalPrivateKey(now.payload().ikeKey());
-        var reason = new PlanReason("authenticates this node in IKE", List.of(now.record()));
-        var previous = own == null ? key : new LocalPrivateKey(own.payload().ikeKey());
-        return resources(daemon)
-                .with(previous.key(), null)
-                .with(key.key(), new PlannedResource<>(key, reason));
+  /** The cached plan for a peer, with the inputs from which it was computed. */
+  private record CachedPeer(Inputs inputs, PeerPlan plan, @Nullable KeyedConnection keyed) {
+    static CachedPeer of(Inputs inputs, PeerPlan plan) {
+      return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
     }
 
     /**
-     * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
-     * never collide, because they contain a hash of the peer's IKE key.
+     * Returns a copy with new inputs and the same plan, for use when the inputs changed but the
+     * resulting plan did not.
      */
-    private PersistentSortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
-            IkeDaemon daemon,
-            Collection<@Nullable CachedPeer> before,
-            Collection<@Nullable CachedPeer> after) {
-        var changes = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
-        connections(daemon, before).forEach(keyed -> changes.put(keyed.key(), null));
-        connections(daemon, after).forEach(keyed -> changes.put(keyed.key(), keyed.connection()));
-        return resources(daemon).withAll(changes);
+    CachedPeer withInputs(Inputs other) {
+      return new CachedPeer(other, plan, keyed);
     }
+  }
 
-    private static List<KeyedConnection> connections(
-            IkeDaemon daemon, Collection<@Nullable CachedPeer> cache) {
-        var connections = new ArrayList<KeyedConnection>();
-        for (var each : cache) {
-            if (each != null && each.keyed() != null && each.plan().daemon() == daemon) {
-                connections.add(each.keyed());
-            }
-        }
-        return connections;
+  PersistentSortedMap<Subject, PeerPlan> plans() {
+    return plans;
+  }
+
+  /** Returns the {@link ConnectorAssignment#unassigned} peers. */
+  PersistentSortedMap<Subject, PeerPlan> unassigned() {
+    return unassigned;
+  }
+
+  /** Returns the routes with which a connector forwards packets to other connectors. */
+  PersistentSortedMap<String, PlannedResource<IpResource>> forwardingRoutes() {
+    return forwarding.union();
+  }
+
+  /** Returns the {@link FilterResource.EndToEndCidr}s of all peers. */
+  PersistentSortedMap<String, PlannedResource<FilterResource>> endToEndCidrs() {
+    return endToEnd.union();
+  }
+
+  private static Map<String, PlannedResource<FilterResource>> cidrsOf(@Nullable PeerPlan tunnel) {
+    return tunnel == null
+        ? Map.of()
+        : Plan.byKey(
+            tunnel.routes().stream()
+                .map(route ->
+                    new PlannedResource<FilterResource>(
+                        new FilterResource.EndToEndCidr(route.to()), tunnel.reason()))
+                .toList());
+  }
+
+  PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(IkeDaemon daemon) {
+    return resources.getOrDefault(daemon, PersistentSortedMap.empty());
+  }
+
+  void reset() {
+    cache.clear();
+    plans = PersistentSortedMap.empty();
+    unassigned = PersistentSortedMap.empty();
+    forwarding = new PerNodeEntryUnion<>();
+    endToEnd = new PerNodeEntryUnion<>();
+    resources.clear();
+    own = null;
+    settings = null;
+  }
+
+  void update(
+      View view,
+      TrustedPayload<FabricSettings> settings,
+      TrustedPayload<NodeGrant> own,
+      Changes changes) {
+    var resolver = new PeeringResolver(self, own.payload(), view, settings.payload());
+    boolean replanAll =
+        !own.equals(this.own) || !settings.equals(this.settings) || resolver.isAffectedBy(changes);
+    var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
+    toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
+    var here =
+        new TunnelEnd(
+            self, own, view.endpoint(self), view.observation(self), view.mapping(self), List.of());
+
+    var planner = new TunnelPlanner(settings, config);
+    var updates = new TreeMap<Subject, @Nullable CachedPeer>();
+    toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
+    apply(updates, own);
+    for (var node : toReplan) {
+      var cached = cache.get(node);
+      var plan = cached == null ? null : cached.plan();
+      boolean unused = plan != null && resolver.isUnassigned(node);
+      plans = plans.with(node, unused ? null : plan);
+      unassigned = unassigned.with(node, unused ? plan : null);
+      forwarding.put(node, plan == null ? Map.of() : planner.forwardingRoutes(here, node, view));
+      endToEnd.put(node, cidrsOf(plan == null ? null : plan.alternates().endToEnd()));
     }
+    this.own = own;
+    this.settings = settings;
+  }
+
+  private void replan(
+      TunnelPlanner planner,
+      Subject node,
+      @Nullable Peering peering,
+      TunnelEnd here,
+      View view,
+      SortedMap<Subject, @Nullable CachedPeer> updates) {
+    var known = cache.get(node);
+    if (peering == null) {
+      if (known != null) {
+        updates.put(node, null);
+      }
+      return;
+    }
+    boolean needsEndpoints = peering.kind() != PeerPlan.PeeringReason.CONNECTOR;
+    var inputs =
+        new Inputs(
+            peering,
+            needsEndpoints ? here : new TunnelEnd(self, here.grant(), null, null, null, List.of()),
+            needsEndpoints ? TunnelEnd.of(view, node) : TunnelEnd.withoutEndpoints(view, node),
+            planner.settings());
+    if (known == null || !known.inputs().equals(inputs)) {
+      var plan = planner.plan(peering, inputs.here(), inputs.there());
+      if (known != null && known.plan().equals(plan)) {
+        cache.put(node, known.withInputs(inputs));
+      } else {
+        updates.put(node, CachedPeer.of(inputs, plan));
+      }
+    }
+  }
+
+  private void apply(
+      SortedMap<Subject, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
+    if (!own.equals(this.own)) {
+      for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
+        resources.put(daemon, withKey(daemon, own));
+      }
+    }
+    if (updates.isEmpty()) {
+      return;
+    }
+    var before = new ArrayList<@Nullable CachedPeer>();
+    updates.forEach(
+        (node, now) -> before.add(now == null ? cache.remove(node) : cache.put(node, now)));
+    for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
+      resources.put(daemon, replaceConnections(daemon, before, updates.values()));
+    }
+  }
+
+  private PersistentSortedMap<String, PlannedResource<IpsecResource>> withKey(
+      IkeDaemon daemon, TrustedPayload<NodeGrant> now) {
+    var key = new LocalPrivateKey(now.payload().ikeKey());
+    var reason = new PlanReason("authenticates this node in IKE", List.of(now.record()));
+    var previous = own == null ? key : new LocalPrivateKey(own.payload().ikeKey());
+    return resources(daemon)
+        .with(previous.key(), null)
+        .with(key.key(), new PlannedResource<>(key, reason));
+  }
+
+  /**
+   * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
+   * never collide, because they contain a hash of the peer's IKE key.
+   */
+  private PersistentSortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
+      IkeDaemon daemon,
+      Collection<@Nullable CachedPeer> before,
+      Collection<@Nullable CachedPeer> after) {
+    var changes = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+    connections(daemon, before).forEach(keyed -> changes.put(keyed.key(), null));
+    connections(daemon, after).forEach(keyed -> changes.put(keyed.key(), keyed.connection()));
+    return resources(daemon).withAll(changes);
+  }
+
+  private static List<KeyedConnection> connections(
+      IkeDaemon daemon, Collection<@Nullable CachedPeer> cache) {
+    var connections = new ArrayList<KeyedConnection>();
+    for (var each : cache) {
+      if (each != null && each.keyed() != null && each.plan().daemon() == daemon) {
+        connections.add(each.keyed());
+      }
+    }
+    return connections;
+  }
 }

@@ -21,209 +21,206 @@ import org.jspecify.annotations.Nullable;
  * previous plan. If nothing changes, the previous plan object is returned. Not thread-safe.
  */
 public final class IncrementalPlanner {
-    private final Subject self;
-    private final HostNetworkSettings config;
-    private final ViewDiff viewDiff = new ViewDiff();
-    private final IncrementalPeerPlanner peers;
-    private final RemoteClusterPathPlanner clusterPaths;
-    private final PacketFilterPlanner pairs;
-    private final ClusterSetPlanner clusterSet;
-    private final RemoteEdgePlanner remoteEdges;
-    private final IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
-    private final IncrementalResourceUnion<FilterResource> filter =
-            new IncrementalResourceUnion<>();
-    private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
-    private @Nullable TrustedPayload<FabricSettings> settings;
-    private @Nullable TrustedPayload<NodeGrant> own;
-    private @Nullable BaseNodePlan baseline;
-    private @Nullable CloudAccessPlanner cloudAccess;
+  private final Subject self;
+  private final HostNetworkSettings config;
+  private final ViewDiff viewDiff = new ViewDiff();
+  private final IncrementalPeerPlanner peers;
+  private final RemoteClusterPathPlanner clusterPaths;
+  private final PacketFilterPlanner pairs;
+  private final ClusterSetPlanner clusterSet;
+  private final RemoteEdgePlanner remoteEdges;
+  private final IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
+  private final IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
+  private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
+  private @Nullable TrustedPayload<FabricSettings> settings;
+  private @Nullable TrustedPayload<NodeGrant> own;
+  private @Nullable BaseNodePlan baseline;
+  private @Nullable CloudAccessPlanner cloudAccess;
 
-    /** The last plan without the additions for other clusters. */
-    private @Nullable Plan plan;
+  /** The last plan without the additions for other clusters. */
+  private @Nullable Plan plan;
 
-    public IncrementalPlanner(Subject self, HostNetworkSettings config) {
-        this.self = self;
-        this.config = config;
-        this.clusterPaths = new RemoteClusterPathPlanner(config);
-        this.peers = new IncrementalPeerPlanner(self, config);
-        this.pairs = new PacketFilterPlanner(self);
-        this.clusterSet = new ClusterSetPlanner(config);
-        this.remoteEdges = new RemoteEdgePlanner(config);
+  public IncrementalPlanner(Subject self, HostNetworkSettings config) {
+    this.self = self;
+    this.config = config;
+    this.clusterPaths = new RemoteClusterPathPlanner(config);
+    this.peers = new IncrementalPeerPlanner(self, config);
+    this.pairs = new PacketFilterPlanner(self);
+    this.clusterSet = new ClusterSetPlanner(config);
+    this.remoteEdges = new RemoteEdgePlanner(config);
+  }
+
+  /**
+   * Returns the plan for the view. If planning throws an exception, the cached state is discarded
+   * and the next call plans from scratch.
+   */
+  public Plan next(View view) {
+    try {
+      return remoteEdges.addTo(
+          clusterPaths.addTo(clusterSet.addTo(compute(view), view), view), view);
+    } catch (RuntimeException bug) {
+      reset();
+      clusterSet.reset();
+      throw bug;
     }
+  }
 
-    /**
-     * Returns the plan for the view. If planning throws an exception, the cached state is discarded
-     * and the next call plans from scratch.
-     */
-    public Plan next(View view) {
-        try {
-            return remoteEdges.addTo(
-                    clusterPaths.addTo(clusterSet.addTo(compute(view), view), view), view);
-        } catch (RuntimeException bug) {
-            reset();
-            clusterSet.reset();
-            throw bug;
-        }
+  private Plan compute(View view) {
+    var settings = supportedSettings(view.settings());
+    if (settings == null) {
+      reset();
+      return new Plan(
+          self,
+          null,
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          CloudAccessPlan.NONE);
     }
+    var own = supportedGrant(view.grant(self));
+    if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
+      reset();
+      return failClosedPlan(BaseNodePlan.of(settings, null, new TreeSet<>(), config));
+    }
+    var changes = viewDiff.update(view);
+    var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), view));
+    peers.update(view, settings, own, changes);
+    var grant = own.payload();
+    var mode =
+        new AllowRulePlanner.LocalNodeProperties(
+            grant.isConnector(), grant.isRelay(), settings.payload().cloud().usesForeignCni(grant));
+    pairs.update(view, mode, baseline, changes);
+    var next =
+        new Plan(
+            self,
+            grant.fabricAddress(),
+            ip.of(baseline.ip(), peers.forwardingRoutes()),
+            filter.of(pairs.filter(), peers.endToEndCidrs()),
+            baseline.cni(),
+            peers.resources(IkeDaemon.RELAY),
+            peers.resources(IkeDaemon.DIRECT),
+            peers.plans(),
+            CloudAccessPlan.NONE,
+            RemoteClusterPathPlan.NONE,
+            new ConnectorAssignment(
+                ConnectorRanker.preferred(self, view),
+                ConnectorRanker.wanted(grant),
+                peers.unassigned()));
+    if (cloudAccess != null) {
+      next = cloudAccess.addTo(next, view);
+    }
+    if (plan == null || !next.equals(plan)) {
+      plan = next;
+    }
+    return plan;
+  }
 
-    private Plan compute(View view) {
-        var settings = supportedSettings(view.settings());
-        if (settings == null) {
-            reset();
-            return new Plan(
-                    self,
-                    null,
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    CloudAccessPlan.NONE);
-        }
-        var own = supportedGrant(view.grant(self));
-        if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
-            reset();
-            return failClosedPlan(BaseNodePlan.of(settings, null, new TreeSet<>(), config));
-        }
-        var changes = viewDiff.update(view);
-        var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), view));
-        peers.update(view, settings, own, changes);
-        var grant = own.payload();
-        var mode =
-                new AllowRulePlanner.LocalNodeProperties(
-                        grant.isConnector(),
-                        grant.isRelay(),
-                        settings.payload().cloud().usesForeignCni(grant));
-        pairs.update(view, mode, baseline, changes);
-        var next =
-                new Plan(
-                        self,
-                        grant.fabricAddress(),
-                        ip.of(baseline.ip(), peers.forwardingRoutes()),
-                        filter.of(pairs.filter(), peers.endToEndCidrs()),
-                        baseline.cni(),
-                        peers.resources(IkeDaemon.RELAY),
-                        peers.resources(IkeDaemon.DIRECT),
-                        peers.plans(),
-                        CloudAccessPlan.NONE,
-                        RemoteClusterPathPlan.NONE,
-                        new ConnectorAssignment(
-                                ConnectorRanker.preferred(self, view),
-                                ConnectorRanker.wanted(grant),
-                                peers.unassigned()));
-        if (cloudAccess != null) {
-            next = cloudAccess.addTo(next, view);
-        }
-        if (plan == null || !next.equals(plan)) {
-            plan = next;
-        }
-        return plan;
+  private @Nullable TrustedPayload<FabricSettings> supportedSettings(
+      @Nullable TrustedPayload<FabricSettings> trusted) {
+    if (trusted == null || config.ipv6()) {
+      return trusted;
     }
+    var payload = trusted.payload();
+    return new TrustedPayload<>(
+        new FabricSettings(
+            payload.cluster(),
+            config.supported(payload.clusterCidrs()),
+            config.supported(payload.serviceCidrs()),
+            payload.fabricCidr(),
+            payload.connectors(),
+            payload.mtu(),
+            payload.cloud(),
+            payload.ports(),
+            payload.dns(),
+            payload.requirePostQuantum()),
+        trusted.record());
+  }
 
-    private @Nullable TrustedPayload<FabricSettings> supportedSettings(
-            @Nullable TrustedPayload<FabricSettings> trusted) {
-        if (trusted == null || config.ipv6()) {
-            return trusted;
+  private @Nullable TrustedPayload<NodeGrant> supportedGrant(
+      @Nullable TrustedPayload<NodeGrant> trusted) {
+    if (trusted == null || config.ipv6()) {
+      return trusted;
+    }
+    var payload = trusted.payload();
+    return new TrustedPayload<>(
+        new NodeGrant(
+            payload.name(),
+            payload.roles(),
+            payload.site(),
+            payload.zone(),
+            payload.region(),
+            payload.fabricAddress(),
+            config.supported(payload.podCidrs()),
+            payload.publicAddresses(),
+            payload.communities(),
+            payload.backbone(),
+            payload.recordKey(),
+            payload.ikeKey(),
+            payload.access(),
+            payload.publicPort()),
+        trusted.record());
+  }
+
+  private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, View view) {
+    var all = new TreeSet<IpAddress>();
+    if (own.isConnectorOrAuthority()) {
+      all.add(own.fabricAddress());
+      for (var grant : view.cloudGrants().values()) {
+        if (grant.payload().hasAuthority()
+            || (own.isConnector() && grant.payload().isConnector())) {
+          all.add(grant.payload().fabricAddress());
         }
-        var payload = trusted.payload();
-        return new TrustedPayload<>(
-                new FabricSettings(
-                        payload.cluster(),
-                        config.supported(payload.clusterCidrs()),
-                        config.supported(payload.serviceCidrs()),
-                        payload.fabricCidr(),
-                        payload.connectors(),
-                        payload.mtu(),
-                        payload.cloud(),
-                        payload.ports(),
-                        payload.dns(),
-                        payload.requirePostQuantum()),
-                trusted.record());
+      }
     }
+    return all;
+  }
 
-    private @Nullable TrustedPayload<NodeGrant> supportedGrant(
-            @Nullable TrustedPayload<NodeGrant> trusted) {
-        if (trusted == null || config.ipv6()) {
-            return trusted;
-        }
-        var payload = trusted.payload();
-        return new TrustedPayload<>(
-                new NodeGrant(
-                        payload.name(),
-                        payload.roles(),
-                        payload.site(),
-                        payload.zone(),
-                        payload.region(),
-                        payload.fabricAddress(),
-                        config.supported(payload.podCidrs()),
-                        payload.publicAddresses(),
-                        payload.communities(),
-                        payload.backbone(),
-                        payload.recordKey(),
-                        payload.ikeKey(),
-                        payload.access(),
-                        payload.publicPort()),
-                trusted.record());
+  private BaseNodePlan updateBaseline(
+      TrustedPayload<FabricSettings> settings,
+      TrustedPayload<NodeGrant> own,
+      SortedSet<IpAddress> rateLimitExempt) {
+    var current = baseline;
+    if (current == null
+        || !settings.equals(this.settings)
+        || !own.equals(this.own)
+        || !rateLimitExempt.equals(this.rateLimitExempt)) {
+      current = BaseNodePlan.of(settings, own, rateLimitExempt, config);
+      cloudAccess =
+          settings.payload().cloud().equals(CloudNetwork.NONE)
+              ? null
+              : new CloudAccessPlanner(settings, own.payload(), config);
     }
+    this.settings = settings;
+    this.own = own;
+    this.rateLimitExempt = rateLimitExempt;
+    baseline = current;
+    return current;
+  }
 
-    private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, View view) {
-        var all = new TreeSet<IpAddress>();
-        if (own.isConnectorOrAuthority()) {
-            all.add(own.fabricAddress());
-            for (var grant : view.cloudGrants().values()) {
-                if (grant.payload().hasAuthority()
-                        || (own.isConnector() && grant.payload().isConnector())) {
-                    all.add(grant.payload().fabricAddress());
-                }
-            }
-        }
-        return all;
-    }
+  private Plan failClosedPlan(BaseNodePlan baseline) {
+    return new Plan(
+        self,
+        null,
+        baseline.ip(),
+        baseline.filter(),
+        baseline.cni(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        CloudAccessPlan.NONE);
+  }
 
-    private BaseNodePlan updateBaseline(
-            TrustedPayload<FabricSettings> settings,
-            TrustedPayload<NodeGrant> own,
-            SortedSet<IpAddress> rateLimitExempt) {
-        var current = baseline;
-        if (current == null
-                || !settings.equals(this.settings)
-                || !own.equals(this.own)
-                || !rateLimitExempt.equals(this.rateLimitExempt)) {
-            current = BaseNodePlan.of(settings, own, rateLimitExempt, config);
-            cloudAccess =
-                    settings.payload().cloud().equals(CloudNetwork.NONE)
-                            ? null
-                            : new CloudAccessPlanner(settings, own.payload(), config);
-        }
-        this.settings = settings;
-        this.own = own;
-        this.rateLimitExempt = rateLimitExempt;
-        baseline = current;
-        return current;
-    }
-
-    private Plan failClosedPlan(BaseNodePlan baseline) {
-        return new Plan(
-                self,
-                null,
-                baseline.ip(),
-                baseline.filter(),
-                baseline.cni(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                CloudAccessPlan.NONE);
-    }
-
-    private void reset() {
-        viewDiff.reset();
-        peers.reset();
-        pairs.reset();
-        settings = null;
-        own = null;
-        baseline = null;
-        cloudAccess = null;
-        plan = null;
-    }
+  private void reset() {
+    viewDiff.reset();
+    peers.reset();
+    pairs.reset();
+    settings = null;
+    own = null;
+    baseline = null;
+    cloudAccess = null;
+    plan = null;
+  }
 }

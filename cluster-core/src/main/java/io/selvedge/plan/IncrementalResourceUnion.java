@@ -11,27 +11,27 @@ import org.jspecify.annotations.Nullable;
  * Maintains the union of two large maps of resources at the cost of their changes. Not thread-safe.
  */
 final class IncrementalResourceUnion<R extends HostResource> {
-    private PersistentSortedMap<String, PlannedResource<R>> first = PersistentSortedMap.empty();
-    private PersistentSortedMap<String, PlannedResource<R>> second = PersistentSortedMap.empty();
-    private PersistentSortedMap<String, PlannedResource<R>> union = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, PlannedResource<R>> first = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, PlannedResource<R>> second = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, PlannedResource<R>> union = PersistentSortedMap.empty();
 
-    /** Returns the union of both maps. The first map's reason applies to a resource in both. */
-    PersistentSortedMap<String, PlannedResource<R>> of(
-            PersistentSortedMap<String, PlannedResource<R>> newFirst,
-            PersistentSortedMap<String, PlannedResource<R>> newSecond) {
-        if (second.isEmpty() || newSecond.isEmpty()) {
-            // The union starts as the first map, with which it then shares most of its memory.
-            first = newFirst;
-            second = PersistentSortedMap.empty();
-            union = newFirst;
-        }
-        var changes = new TreeMap<String, @Nullable PlannedResource<R>>();
-        for (var keys : List.of(newFirst.changedKeys(first), newSecond.changedKeys(second))) {
-            keys.forEach(key -> changes.put(key, newFirst.getOrDefault(key, newSecond.get(key))));
-        }
-        first = newFirst;
-        second = newSecond;
-        union = union.withAll(changes);
-        return union;
+  /** Returns the union of both maps. The first map's reason applies to a resource in both. */
+  PersistentSortedMap<String, PlannedResource<R>> of(
+      PersistentSortedMap<String, PlannedResource<R>> newFirst,
+      PersistentSortedMap<String, PlannedResource<R>> newSecond) {
+    if (second.isEmpty() || newSecond.isEmpty()) {
+      // The union starts as the first map, with which it then shares most of its memory.
+      first = newFirst;
+      second = PersistentSortedMap.empty();
+      union = newFirst;
     }
+    var changes = new TreeMap<String, @Nullable PlannedResource<R>>();
+    for (var keys : List.of(newFirst.changedKeys(first), newSecond.changedKeys(second))) {
+      keys.forEach(key -> changes.put(key, newFirst.getOrDefault(key, newSecond.get(key))));
+    }
+    first = newFirst;
+    second = newSecond;
+    union = union.withAll(changes);
+    return union;
+  }
 }

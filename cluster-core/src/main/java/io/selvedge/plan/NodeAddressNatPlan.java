@@ -33,54 +33,53 @@ import java.util.TreeSet;
  *     not masquerade
  */
 public record NodeAddressNatPlan(
-        SortedSet<Cidr> pods,
-        SortedSet<Cidr> remotePods,
-        SortedMap<IpAddress, IpAddress> remoteGateways,
-        SortedMap<IpAddress, IpAddress> localGateways,
-        List<IpAddress> senders,
-        ApiServerRelay apiRelay,
-        SortedSet<Cidr> otherClusters) {
+    SortedSet<Cidr> pods,
+    SortedSet<Cidr> remotePods,
+    SortedMap<IpAddress, IpAddress> remoteGateways,
+    SortedMap<IpAddress, IpAddress> localGateways,
+    List<IpAddress> senders,
+    ApiServerRelay apiRelay,
+    SortedSet<Cidr> otherClusters) {
 
-    /**
-     * The forwarding of {@link CloudNetwork#API_RELAY_PORT} on a connector.
-     *
-     * @param gateways the connector's gateway addresses; empty on other nodes
-     * @param servers the TCP port of each API server, by address
-     */
-    public record ApiServerRelay(List<IpAddress> gateways, SortedMap<IpAddress, Integer> servers) {
-        static final ApiServerRelay NONE =
-                new ApiServerRelay(List.of(), Collections.emptySortedMap());
-    }
+  /**
+   * The forwarding of {@link CloudNetwork#API_RELAY_PORT} on a connector.
+   *
+   * @param gateways the connector's gateway addresses; empty on other nodes
+   * @param servers the TCP port of each API server, by address
+   */
+  public record ApiServerRelay(List<IpAddress> gateways, SortedMap<IpAddress, Integer> servers) {
+    static final ApiServerRelay NONE = new ApiServerRelay(List.of(), Collections.emptySortedMap());
+  }
 
-    static final NodeAddressNatPlan NONE =
-            new NodeAddressNatPlan(
-                    new TreeSet<>(),
-                    new TreeSet<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    List.of(),
-                    ApiServerRelay.NONE,
-                    new TreeSet<>());
+  static final NodeAddressNatPlan NONE =
+      new NodeAddressNatPlan(
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          List.of(),
+          ApiServerRelay.NONE,
+          new TreeSet<>());
 
-    public NodeAddressNatPlan {
-        pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
-        remotePods = PersistentSortedSet.copyOf(remotePods);
-        remoteGateways = PersistentSortedMap.copyOf(remoteGateways);
-        localGateways = Immutable.sortedMap(localGateways);
-        senders = List.copyOf(senders);
-        otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
-    }
+  public NodeAddressNatPlan {
+    pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
+    remotePods = PersistentSortedSet.copyOf(remotePods);
+    remoteGateways = PersistentSortedMap.copyOf(remoteGateways);
+    localGateways = Immutable.sortedMap(localGateways);
+    senders = List.copyOf(senders);
+    otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
+  }
 
-    NodeAddressNatPlan withOtherClusters(SortedSet<Cidr> prefixes) {
-        return new NodeAddressNatPlan(
-                pods, remotePods, remoteGateways, localGateways, senders, apiRelay, prefixes);
-    }
+  NodeAddressNatPlan withOtherClusters(SortedSet<Cidr> prefixes) {
+    return new NodeAddressNatPlan(
+        pods, remotePods, remoteGateways, localGateways, senders, apiRelay, prefixes);
+  }
 
-    public boolean isEmpty() {
-        return remoteGateways.isEmpty()
-                && localGateways.isEmpty()
-                && senders.isEmpty()
-                && otherClusters.isEmpty()
-                && apiRelay.gateways().isEmpty();
-    }
+  public boolean isEmpty() {
+    return remoteGateways.isEmpty()
+        && localGateways.isEmpty()
+        && senders.isEmpty()
+        && otherClusters.isEmpty()
+        && apiRelay.gateways().isEmpty();
+  }
 }

@@ -20,15 +20,15 @@ import java.util.stream.Collectors;
  *     need no translation
  */
 public record OverlayAddressTranslation(
-        AddressTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
-    public OverlayAddressTranslation {
-        exposedPodCidrs = Immutable.sortedSet(exposedPodCidrs);
-    }
+    AddressTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
+  public OverlayAddressTranslation {
+    exposedPodCidrs = Immutable.sortedSet(exposedPodCidrs);
+  }
 
-    @Override
-    public String toString() {
-        return prefixes.pairs().stream()
-                .map(pair -> pair.local() + "=" + pair.exposed())
-                .collect(Collectors.joining(",", "translate ", " exposed " + exposedPodCidrs));
-    }
+  @Override
+  public String toString() {
+    return prefixes.pairs().stream()
+        .map(pair -> pair.local() + "=" + pair.exposed())
+        .collect(Collectors.joining(",", "translate ", " exposed " + exposedPodCidrs));
+  }
 }

@@ -25,143 +25,142 @@ import org.jspecify.annotations.Nullable;
  * record. The filter grows linearly with the number of edges.
  */
 final class PacketFilterPlanner {
-    private final Subject self;
-    private PersistentSortedMap<String, PlannedResource<FilterResource>> filter =
-            PersistentSortedMap.empty();
+  private final Subject self;
+  private PersistentSortedMap<String, PlannedResource<FilterResource>> filter =
+      PersistentSortedMap.empty();
 
-    private @Nullable BaseNodePlan baseline;
-    private @Nullable LocalNodeProperties mode;
+  private @Nullable BaseNodePlan baseline;
+  private @Nullable LocalNodeProperties mode;
 
-    PacketFilterPlanner(Subject self) {
-        this.self = self;
+  PacketFilterPlanner(Subject self) {
+    this.self = self;
+  }
+
+  PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
+    return filter;
+  }
+
+  void reset() {
+    filter = PersistentSortedMap.empty();
+
+    baseline = null;
+  }
+
+  /** Updates the filter for the given changes. */
+  void update(View view, LocalNodeProperties newMode, BaseNodePlan newBaseline, Changes changes) {
+    var before = changes.before();
+    var rules = new AllowRulePlanner(self, view, newMode);
+    if (before == null
+        || !newMode.equals(mode)
+        || (newMode.relayEdge() && !AllowRulePlanner.hasSamePairs(self, before, view))) {
+      filter = newBaseline.filter();
+
+      mode = newMode;
+      addPairs(rules, newMode.relays() ? view.grants().keySet() : Set.of(self));
+
+    } else if (!changes.grants().isEmpty()
+        || !changes.communities().isEmpty()
+        || !newBaseline.equals(baseline)) {
+      var changed = nodesWithOtherPairs(before, view, changes);
+      removeStale(new AllowRulePlanner(self, before, newMode), changed, newBaseline);
+      addPairs(rules, changed);
+      updateReasons(rules, changes, changed);
     }
+    baseline = newBaseline;
+  }
 
-    PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
-        return filter;
+  private static Set<Subject> nodesWithOtherPairs(View before, View view, Changes changes) {
+    var nodes = new TreeSet<>(changes.grants());
+    for (var name : changes.communities()) {
+      var old = listedMembers(before, name);
+      var now = listedMembers(view, name);
+      old.stream().filter(node -> !now.contains(node)).forEach(nodes::add);
+      now.stream().filter(node -> !old.contains(node)).forEach(nodes::add);
     }
+    nodes.removeIf(node -> AllowRulePlanner.hasSamePairs(node, before, view));
+    return nodes;
+  }
 
-    void reset() {
-        filter = PersistentSortedMap.empty();
-
-        baseline = null;
-    }
-
-    /** Updates the filter for the given changes. */
-    void update(View view, LocalNodeProperties newMode, BaseNodePlan newBaseline, Changes changes) {
-        var before = changes.before();
-        var rules = new AllowRulePlanner(self, view, newMode);
-        if (before == null
-                || !newMode.equals(mode)
-                || (newMode.relayEdge() && !AllowRulePlanner.hasSamePairs(self, before, view))) {
-            filter = newBaseline.filter();
-
-            mode = newMode;
-            addPairs(rules, newMode.relays() ? view.grants().keySet() : Set.of(self));
-
-        } else if (!changes.grants().isEmpty()
-                || !changes.communities().isEmpty()
-                || !newBaseline.equals(baseline)) {
-            var changed = nodesWithOtherPairs(before, view, changes);
-            removeStale(new AllowRulePlanner(self, before, newMode), changed, newBaseline);
-            addPairs(rules, changed);
-            updateReasons(rules, changes, changed);
+  /** Removes the nodes' previous entries, and replaces the baseline. */
+  private void removeStale(AllowRulePlanner before, Set<Subject> nodes, BaseNodePlan newBaseline) {
+    var changes = new TreeMap<String, @Nullable PlannedResource<FilterResource>>();
+    for (var node : nodes) {
+      var party = before.party(node);
+      if (party == null) {
+        continue;
+      }
+      before.memberships(party).keySet().forEach(key -> changes.put(key, null));
+      for (var cidr : party.grant().payload().podCidrs()) {
+        // A pair exists in both directions or not at all, and no two nodes share a CIDR.
+        for (var pair : AllowedCidrPair.from(cidr, filter)) {
+          changes.put(pair.key(), null);
+          changes.put(pair.reversed().key(), null);
         }
-        baseline = newBaseline;
+      }
     }
+    if (baseline != null && (nodes.contains(self) || !baseline.equals(newBaseline))) {
+      baseline.filter().keySet().forEach(key -> changes.put(key, null));
+      changes.putAll(newBaseline.filter());
+    }
+    filter = filter.withAll(changes);
+  }
 
-    private static Set<Subject> nodesWithOtherPairs(View before, View view, Changes changes) {
-        var nodes = new TreeSet<>(changes.grants());
-        for (var name : changes.communities()) {
-            var old = listedMembers(before, name);
-            var now = listedMembers(view, name);
-            old.stream().filter(node -> !now.contains(node)).forEach(nodes::add);
-            now.stream().filter(node -> !old.contains(node)).forEach(nodes::add);
+  /** Adds all entries of the nodes, in one batch of mostly adjacent keys for each node. */
+  private void addPairs(AllowRulePlanner rules, Set<Subject> nodes) {
+    var included = new HashSet<>(nodes);
+    for (var node : nodes) {
+      var party = rules.party(node);
+      if (party != null) {
+        var partners = new ArrayList<>(rules.cloudPartners(party));
+        for (var community : party.communities()) {
+          partners.addAll(rules.communityPartners(party, community));
         }
-        nodes.removeIf(node -> AllowRulePlanner.hasSamePairs(node, before, view));
-        return nodes;
+        allow(rules, party, partners, included);
+        filter = filter.withAll(rules.memberships(party));
+      }
     }
+  }
 
-    /** Removes the nodes' previous entries, and replaces the baseline. */
-    private void removeStale(
-            AllowRulePlanner before, Set<Subject> nodes, BaseNodePlan newBaseline) {
-        var changes = new TreeMap<String, @Nullable PlannedResource<FilterResource>>();
-        for (var node : nodes) {
-            var party = before.party(node);
-            if (party == null) {
-                continue;
-            }
-            before.memberships(party).keySet().forEach(key -> changes.put(key, null));
-            for (var cidr : party.grant().payload().podCidrs()) {
-                // A pair exists in both directions or not at all, and no two nodes share a CIDR.
-                for (var pair : AllowedCidrPair.from(cidr, filter)) {
-                    changes.put(pair.key(), null);
-                    changes.put(pair.reversed().key(), null);
-                }
-            }
-        }
-        if (baseline != null && (nodes.contains(self) || !baseline.equals(newBaseline))) {
-            baseline.filter().keySet().forEach(key -> changes.put(key, null));
-            changes.putAll(newBaseline.filter());
-        }
-        filter = filter.withAll(changes);
+  /** Updates the entries whose reasons cite a record of which only the version has changed. */
+  private void updateReasons(AllowRulePlanner rules, Changes changes, Set<Subject> done) {
+    for (var node : changes.grants()) {
+      var party = done.contains(node) ? null : rules.party(node);
+      if (party != null) {
+        allow(rules, party, rules.cloudPartners(party), Set.of());
+      }
     }
+    for (var name : changes.communities()) {
+      for (var member : rules.relevantMembers(name)) {
+        filter = filter.withAll(rules.memberships(member));
+        if (member.isSelf()) {
+          allow(rules, member, rules.communityPartners(member, name), Set.of());
+        }
+      }
+    }
+  }
 
-    /** Adds all entries of the nodes, in one batch of mostly adjacent keys for each node. */
-    private void addPairs(AllowRulePlanner rules, Set<Subject> nodes) {
-        var included = new HashSet<>(nodes);
-        for (var node : nodes) {
-            var party = rules.party(node);
-            if (party != null) {
-                var partners = new ArrayList<>(rules.cloudPartners(party));
-                for (var community : party.communities()) {
-                    partners.addAll(rules.communityPartners(party, community));
-                }
-                allow(rules, party, partners, included);
-                filter = filter.withAll(rules.memberships(party));
-            }
-        }
+  /**
+   * Adds the pairs between a node and its partners.
+   *
+   * @param included the partners for which another call adds the opposite direction
+   */
+  private void allow(
+      AllowRulePlanner rules,
+      NodeWithCommunities party,
+      List<NodeWithCommunities> partners,
+      Set<Subject> included) {
+    var pairs = new TreeMap<String, PlannedResource<FilterResource>>();
+    for (var partner : partners) {
+      rules.allow(party, partner, pairs);
+      if (!included.contains(partner.node())) {
+        rules.allow(partner, party, pairs);
+      }
     }
+    filter = filter.withAll(pairs);
+  }
 
-    /** Updates the entries whose reasons cite a record of which only the version has changed. */
-    private void updateReasons(AllowRulePlanner rules, Changes changes, Set<Subject> done) {
-        for (var node : changes.grants()) {
-            var party = done.contains(node) ? null : rules.party(node);
-            if (party != null) {
-                allow(rules, party, rules.cloudPartners(party), Set.of());
-            }
-        }
-        for (var name : changes.communities()) {
-            for (var member : rules.relevantMembers(name)) {
-                filter = filter.withAll(rules.memberships(member));
-                if (member.isSelf()) {
-                    allow(rules, member, rules.communityPartners(member, name), Set.of());
-                }
-            }
-        }
-    }
-
-    /**
-     * Adds the pairs between a node and its partners.
-     *
-     * @param included the partners for which another call adds the opposite direction
-     */
-    private void allow(
-            AllowRulePlanner rules,
-            NodeWithCommunities party,
-            List<NodeWithCommunities> partners,
-            Set<Subject> included) {
-        var pairs = new TreeMap<String, PlannedResource<FilterResource>>();
-        for (var partner : partners) {
-            rules.allow(party, partner, pairs);
-            if (!included.contains(partner.node())) {
-                rules.allow(partner, party, pairs);
-            }
-        }
-        filter = filter.withAll(pairs);
-    }
-
-    private static Set<Subject> listedMembers(View view, String community) {
-        var record = view.communities().get(community);
-        return record == null ? Set.of() : record.payload().members();
-    }
+  private static Set<Subject> listedMembers(View view, String community) {
+    var record = view.communities().get(community);
+    return record == null ? Set.of() : record.payload().members();
+  }
 }

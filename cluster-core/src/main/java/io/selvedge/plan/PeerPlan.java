@@ -22,160 +22,154 @@ import org.jspecify.annotations.Nullable;
  * @param connection the IKE connection; null if the peer is reachable only through a relay
  */
 public record PeerPlan(
-        Subject peer,
-        String name,
-        PeeringReason kind,
-        IpAddress address,
-        List<IpAddress> pods,
-        PathType via,
-        @Nullable Connection connection,
-        List<Route> routes,
-        PlanReason reason,
-        TunnelFallbackOptions alternates) {
-    public PeerPlan {
-        pods = List.copyOf(pods);
-        routes = List.copyOf(routes);
-    }
+    Subject peer,
+    String name,
+    PeeringReason kind,
+    IpAddress address,
+    List<IpAddress> pods,
+    PathType via,
+    @Nullable Connection connection,
+    List<Route> routes,
+    PlanReason reason,
+    TunnelFallbackOptions alternates) {
+  public PeerPlan {
+    pods = List.copyOf(pods);
+    routes = List.copyOf(routes);
+  }
 
+  /**
+   * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if no
+   * tunnel is planned.
+   */
+  public @Nullable Connection overUdp() {
+    return alternates.overUdp() == null ? connection : alternates.overUdp();
+  }
+
+  /**
+   * Returns the UDP connection addressed to the connector's main IKE daemon instead of its worker.
+   * The main daemon is reachable whenever any worker is. Returns null if no tunnel is planned.
+   */
+  public @Nullable Connection toMainDaemon() {
+    var udp = overUdp();
+    return (udp == null || alternates.assigned() == null)
+        ? udp
+        : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
+  }
+
+  PeerPlan with(Connection newConnection, TunnelFallbackOptions newAlternates) {
+    return new PeerPlan(
+        peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
+  }
+
+  /** Returns a copy without the direct tunnel. */
+  PeerPlan onlyRelayed() {
+    return new PeerPlan(
+        peer,
+        name,
+        kind,
+        address,
+        pods,
+        PathType.RELAY,
+        null,
+        List.of(),
+        reason,
+        TunnelFallbackOptions.relayed(alternates.edgeRelayRoutes(), alternates.endToEnd()));
+  }
+
+  PeerPlan withConnection(
+      Connection newConnection, String why, TunnelFallbackOptions newAlternates) {
+    return new PeerPlan(
+        peer,
+        name,
+        kind,
+        address,
+        pods,
+        via,
+        newConnection,
+        routes,
+        new PlanReason(reason.rule() + "; " + why, reason.records()),
+        newAlternates);
+  }
+
+  /**
+   * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a
+   * worker is assigned to the tunnel.
+   */
+  public boolean bypassesWorker() {
+    var udp = overUdp();
+    return alternates.assigned() != null
+        && udp != null
+        && udp.initiator()
+        && udp.remotePort() != alternates.assigned().worker().port();
+  }
+
+  /** The reason why two nodes are peers. */
+  public enum PeeringReason {
     /**
-     * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if
-     * no tunnel is planned.
+     * One of the nodes is a connector. This tunnel is always planned, and it also serves as the
+     * relay.
      */
-    public @Nullable Connection overUdp() {
-        return alternates.overUdp() == null ? connection : alternates.overUdp();
-    }
-
+    CONNECTOR,
     /**
-     * Returns the UDP connection addressed to the connector's main IKE daemon instead of its
-     * worker. The main daemon is reachable whenever any worker is. Returns null if no tunnel is
-     * planned.
+     * The nodes are members of the same Community. Traffic uses the relay until the direct tunnel
+     * is established.
      */
-    public @Nullable Connection toMainDaemon() {
-        var udp = overUdp();
-        return (udp == null || alternates.assigned() == null)
-                ? udp
-                : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
-    }
-
-    PeerPlan with(Connection newConnection, TunnelFallbackOptions newAlternates) {
-        return new PeerPlan(
-                peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
-    }
-
-    /** Returns a copy without the direct tunnel. */
-    PeerPlan onlyRelayed() {
-        return new PeerPlan(
-                peer,
-                name,
-                kind,
-                address,
-                pods,
-                PathType.RELAY,
-                null,
-                List.of(),
-                reason,
-                TunnelFallbackOptions.relayed(alternates.edgeRelayRoutes(), alternates.endToEnd()));
-    }
-
-    PeerPlan withConnection(
-            Connection newConnection, String why, TunnelFallbackOptions newAlternates) {
-        return new PeerPlan(
-                peer,
-                name,
-                kind,
-                address,
-                pods,
-                via,
-                newConnection,
-                routes,
-                new PlanReason(reason.rule() + "; " + why, reason.records()),
-                newAlternates);
-    }
-
+    COMMUNITY,
     /**
-     * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a
-     * worker is assigned to the tunnel.
+     * The tunnel is used only for control traffic such as gossip, so that sites without a common
+     * Community can still exchange records.
      */
-    public boolean bypassesWorker() {
-        var udp = overUdp();
-        return alternates.assigned() != null
-                && udp != null
-                && udp.initiator()
-                && udp.remotePort() != alternates.assigned().worker().port();
-    }
+    BACKBONE,
+    /**
+     * The peer is an edge of another cluster in the same shared Community. The tunnel transports
+     * only pod traffic. Such peers are in {@link RemoteClusterPathPlan#edges}.
+     */
+    REMOTE_EDGE,
 
-    /** The reason why two nodes are peers. */
-    public enum PeeringReason {
-        /**
-         * One of the nodes is a connector. This tunnel is always planned, and it also serves as the
-         * relay.
-         */
-        CONNECTOR,
-        /**
-         * The nodes are members of the same Community. Traffic uses the relay until the direct
-         * tunnel is established.
-         */
-        COMMUNITY,
-        /**
-         * The tunnel is used only for control traffic such as gossip, so that sites without a
-         * common Community can still exchange records.
-         */
-        BACKBONE,
-        /**
-         * The peer is an edge of another cluster in the same shared Community. The tunnel
-         * transports only pod traffic. Such peers are in {@link RemoteClusterPathPlan#edges}.
-         */
-        REMOTE_EDGE,
+    /** The tunnel between two edges through a relay; see {@link TunnelFallbackOptions#endToEnd}. */
+    END_TO_END;
 
-        /**
-         * The tunnel between two edges through a relay; see {@link TunnelFallbackOptions#endToEnd}.
-         */
-        END_TO_END;
-
-        /** Returns the IKE daemon that manages tunnels of this kind. */
-        public IkeDaemon daemon() {
-            return this == CONNECTOR
-                    ? IkeDaemon.RELAY
-                    : this == END_TO_END ? IkeDaemon.END_TO_END : IkeDaemon.DIRECT;
-        }
-    }
-
-    /** The IKE daemons of a node. */
-    public enum IkeDaemon {
-        /** Manages the tunnels between nodes and connectors. */
-        RELAY,
-        /**
-         * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after
-         * it has answered probes.
-         */
-        DIRECT,
-        /** Manages the tunnels between edges that pass through a relay. */
-        END_TO_END
-    }
-
-    public boolean isRemoteEdge() {
-        return kind == PeeringReason.REMOTE_EDGE;
-    }
-
-    /** Returns the route to the probed {@link #address}, or null if no tunnel is planned. */
-    public IpResource.@Nullable Route probedRoute() {
-        return routes.stream()
-                .filter(route -> route.to().contains(address))
-                .findFirst()
-                .orElse(null);
-    }
-
-    /** Returns the IKE daemon that manages the tunnel to this peer. */
+    /** Returns the IKE daemon that manages tunnels of this kind. */
     public IkeDaemon daemon() {
-        return kind.daemon();
+      return this == CONNECTOR
+          ? IkeDaemon.RELAY
+          : this == END_TO_END ? IkeDaemon.END_TO_END : IkeDaemon.DIRECT;
     }
+  }
 
+  /** The IKE daemons of a node. */
+  public enum IkeDaemon {
+    /** Manages the tunnels between nodes and connectors. */
+    RELAY,
     /**
-     * The kind of path to a peer: over the site's LAN, directly between sites, or through a relay.
+     * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after it
+     * has answered probes.
      */
-    public enum PathType {
-        LAN,
-        DIRECT,
-        RELAY
-    }
+    DIRECT,
+    /** Manages the tunnels between edges that pass through a relay. */
+    END_TO_END
+  }
+
+  public boolean isRemoteEdge() {
+    return kind == PeeringReason.REMOTE_EDGE;
+  }
+
+  /** Returns the route to the probed {@link #address}, or null if no tunnel is planned. */
+  public IpResource.@Nullable Route probedRoute() {
+    return routes.stream().filter(route -> route.to().contains(address)).findFirst().orElse(null);
+  }
+
+  /** Returns the IKE daemon that manages the tunnel to this peer. */
+  public IkeDaemon daemon() {
+    return kind.daemon();
+  }
+
+  /**
+   * The kind of path to a peer: over the site's LAN, directly between sites, or through a relay.
+   */
+  public enum PathType {
+    LAN,
+    DIRECT,
+    RELAY
+  }
 }

@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
  *     other kinds of peering
  */
 record Peering(PeeringReason kind, @Nullable TrustedPayload<Community> community) {
-    static final Peering CONNECTOR = new Peering(PeeringReason.CONNECTOR, null);
-    static final Peering BACKBONE = new Peering(PeeringReason.BACKBONE, null);
+  static final Peering CONNECTOR = new Peering(PeeringReason.CONNECTOR, null);
+  static final Peering BACKBONE = new Peering(PeeringReason.BACKBONE, null);
 
-    static Peering of(TrustedPayload<Community> community) {
-        return new Peering(PeeringReason.COMMUNITY, community);
-    }
+  static Peering of(TrustedPayload<Community> community) {
+    return new Peering(PeeringReason.COMMUNITY, community);
+  }
 
-    String rule() {
-        if (community != null) {
-            return "community " + community.payload().name();
-        }
-        return kind == PeeringReason.CONNECTOR
-                ? "every node peers with connectors"
-                : "control backbone";
+  String rule() {
+    if (community != null) {
+      return "community " + community.payload().name();
     }
+    return kind == PeeringReason.CONNECTOR
+        ? "every node peers with connectors"
+        : "control backbone";
+  }
 
-    /** Returns the records that establish this peering, apart from the grants of the two nodes. */
-    List<String> records() {
-        return community == null ? List.of() : List.of(community.record());
-    }
+  /** Returns the records that establish this peering, apart from the grants of the two nodes. */
+  List<String> records() {
+    return community == null ? List.of() : List.of(community.record());
+  }
 }

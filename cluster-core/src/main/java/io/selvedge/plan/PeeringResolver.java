@@ -14,90 +14,89 @@ import org.jspecify.annotations.Nullable;
 
 /** Determines from one view which nodes are peers of the local node, and why. */
 final class PeeringResolver {
-    private final Subject self;
-    private final NodeGrant own;
-    private final View view;
-    private final FabricSettings settings;
-    private final SortedSet<Subject> backbone;
+  private final Subject self;
+  private final NodeGrant own;
+  private final View view;
+  private final FabricSettings settings;
+  private final SortedSet<Subject> backbone;
 
-    PeeringResolver(Subject self, NodeGrant own, View view, FabricSettings settings) {
-        this.self = self;
-        this.own = own;
-        this.view = view;
-        this.settings = settings;
-        this.backbone = view.backbone(self);
+  PeeringResolver(Subject self, NodeGrant own, View view, FabricSettings settings) {
+    this.self = self;
+    this.own = own;
+    this.view = view;
+    this.settings = settings;
+    this.backbone = view.backbone(self);
+  }
+
+  boolean isConnector() {
+    return isConnector(self);
+  }
+
+  /** Returns a superset of the local node's peers. */
+  Set<Subject> candidates() {
+    if (isConnector()) {
+      return view.grants().keySet();
+    }
+    var candidates = new TreeSet<>(backbone);
+    candidates.addAll(settings.connectors().keySet());
+    for (var name : own.communities()) {
+      candidates.addAll(view.members(name));
+    }
+    return candidates;
+  }
+
+  /** Returns the peering with another node, or null if that node is not a peer. */
+  @Nullable Peering with(Subject node) {
+    if (node.equals(self)) {
+      return null;
+    }
+    if (isConnector() || isConnector(node)) {
+      return view.grant(node) == null ? null : Peering.CONNECTOR;
+    }
+    if (usesOtherCni(self) || usesOtherCni(node)) {
+      return null;
     }
 
-    boolean isConnector() {
-        return isConnector(self);
+    for (var name : own.communities()) {
+      var community = view.communities().get(name);
+      if (community != null && view.isMember(self, name) && view.isMember(node, name)) {
+        return Peering.of(community);
+      }
     }
+    return backbone.contains(node) ? Peering.BACKBONE : null;
+  }
 
-    /** Returns a superset of the local node's peers. */
-    Set<Subject> candidates() {
-        if (isConnector()) {
-            return view.grants().keySet();
-        }
-        var candidates = new TreeSet<>(backbone);
-        candidates.addAll(settings.connectors().keySet());
-        for (var name : own.communities()) {
-            candidates.addAll(view.members(name));
-        }
-        return candidates;
-    }
+  /**
+   * Returns whether the changes can affect the tunnels to nodes whose own records did not change.
+   * Assumes that the settings and the local node's grant are unchanged.
+   */
+  boolean isAffectedBy(Changes changes) {
+    // The tunnels of a connector do not depend on its own endpoint.
+    return settings.connectors().keySet().stream().anyMatch(changes.grants()::contains)
+        || (!isConnector()
+            && (changes.relocated().contains(self)
+                || own.communities().stream().anyMatch(changes.communities()::contains)));
+  }
 
-    /** Returns the peering with another node, or null if that node is not a peer. */
-    @Nullable Peering with(Subject node) {
-        if (node.equals(self)) {
-            return null;
-        }
-        if (isConnector() || isConnector(node)) {
-            return view.grant(node) == null ? null : Peering.CONNECTOR;
-        }
-        if (usesOtherCni(self) || usesOtherCni(node)) {
-            return null;
-        }
+  /** Returns whether a peering is between an edge and a connector that the edge does not use. */
+  boolean isUnassigned(Subject node) {
+    return settings.connectors().size() > ConnectorRanker.PER_EDGE
+        && isConnector() != isConnector(node)
+        && !ConnectorRanker.forReaching(isConnector() ? node : self, view)
+            .contains(isConnector() ? self : node);
+  }
 
-        for (var name : own.communities()) {
-            var community = view.communities().get(name);
-            if (community != null && view.isMember(self, name) && view.isMember(node, name)) {
-                return Peering.of(community);
-            }
-        }
-        return backbone.contains(node) ? Peering.BACKBONE : null;
-    }
+  private boolean isConnector(Subject node) {
+    var grant = view.nodeGrant(node);
+    return grant != null && grant.isConnector() && settings.connectors().containsKey(node);
+  }
 
-    /**
-     * Returns whether the changes can affect the tunnels to nodes whose own records did not change.
-     * Assumes that the settings and the local node's grant are unchanged.
-     */
-    boolean isAffectedBy(Changes changes) {
-        // The tunnels of a connector do not depend on its own endpoint.
-        return settings.connectors().keySet().stream().anyMatch(changes.grants()::contains)
-                || (!isConnector()
-                        && (changes.relocated().contains(self)
-                                || own.communities().stream()
-                                        .anyMatch(changes.communities()::contains)));
-    }
-
-    /** Returns whether a peering is between an edge and a connector that the edge does not use. */
-    boolean isUnassigned(Subject node) {
-        return settings.connectors().size() > ConnectorRanker.PER_EDGE
-                && isConnector() != isConnector(node)
-                && !ConnectorRanker.forReaching(isConnector() ? node : self, view)
-                        .contains(isConnector() ? self : node);
-    }
-
-    private boolean isConnector(Subject node) {
-        var grant = view.nodeGrant(node);
-        return grant != null && grant.isConnector() && settings.connectors().containsKey(node);
-    }
-
-    /**
-     * Returns whether the node's pods use another CNI plugin. Their traffic always goes through a
-     * connector, regardless of Community membership.
-     */
-    private boolean usesOtherCni(Subject node) {
-        var grant = view.nodeGrant(node);
-        return grant != null && settings.cloud().usesForeignCni(grant);
-    }
+  /**
+   * Returns whether the node's pods use another CNI plugin. Their traffic always goes through a
+   * connector, regardless of Community membership.
+   */
+  private boolean usesOtherCni(Subject node) {
+    var grant = view.nodeGrant(node);
+    return grant != null && settings.cloud().usesForeignCni(grant);
+  }
 }

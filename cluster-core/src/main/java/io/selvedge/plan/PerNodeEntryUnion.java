@@ -16,39 +16,37 @@ import java.util.TreeSet;
  * node in the natural order. Not thread-safe.
  */
 final class PerNodeEntryUnion<K extends Comparable<? super K>, V> {
-    private final Map<Subject, Map<K, V>> byNode = new HashMap<>();
-    private final Map<K, PersistentSortedMap<Subject, V>> byKey = new HashMap<>();
-    private final PersistentSortedMap<K, V> fixed;
-    private PersistentSortedMap<K, V> union;
+  private final Map<Subject, Map<K, V>> byNode = new HashMap<>();
+  private final Map<K, PersistentSortedMap<Subject, V>> byKey = new HashMap<>();
+  private final PersistentSortedMap<K, V> fixed;
+  private PersistentSortedMap<K, V> union;
 
-    PerNodeEntryUnion() {
-        this(Map.of());
-    }
+  PerNodeEntryUnion() {
+    this(Map.of());
+  }
 
-    PerNodeEntryUnion(Map<K, V> fixed) {
-        this.fixed = PersistentSortedMap.copyOf(fixed);
-        this.union = this.fixed;
-    }
+  PerNodeEntryUnion(Map<K, V> fixed) {
+    this.fixed = PersistentSortedMap.copyOf(fixed);
+    this.union = this.fixed;
+  }
 
-    PersistentSortedMap<K, V> union() {
-        return union;
-    }
+  PersistentSortedMap<K, V> union() {
+    return union;
+  }
 
-    /** Replaces the entries of a node. */
-    void put(Subject node, Map<K, V> entries) {
-        var before =
-                entries.isEmpty() ? byNode.remove(node) : byNode.put(node, Map.copyOf(entries));
-        var keys = new TreeSet<>(entries.keySet());
-        keys.addAll(before == null ? Set.of() : before.keySet());
-        for (var key : keys) {
-            var values =
-                    byKey.getOrDefault(key, PersistentSortedMap.empty())
-                            .with(node, entries.get(key));
-            byKey.compute(key, (_, _) -> values.isEmpty() ? null : values);
-            var value = values.isEmpty() ? null : values.valueAt(values.size() - 1);
-            if (!fixed.containsKey(key) && !Objects.equals(value, union.get(key))) {
-                union = union.with(key, value);
-            }
-        }
+  /** Replaces the entries of a node. */
+  void put(Subject node, Map<K, V> entries) {
+    var before = entries.isEmpty() ? byNode.remove(node) : byNode.put(node, Map.copyOf(entries));
+    var keys = new TreeSet<>(entries.keySet());
+    keys.addAll(before == null ? Set.of() : before.keySet());
+    for (var key : keys) {
+      var values =
+          byKey.getOrDefault(key, PersistentSortedMap.empty()).with(node, entries.get(key));
+      byKey.compute(key, (_, _) -> values.isEmpty() ? null : values);
+      var value = values.isEmpty() ? null : values.valueAt(values.size() - 1);
+      if (!fixed.containsKey(key) && !Objects.equals(value, union.get(key))) {
+        union = union.with(key, value);
+      }
     }
+  }
 }

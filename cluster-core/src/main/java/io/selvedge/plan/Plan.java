@@ -28,252 +28,246 @@ import org.jspecify.annotations.Nullable;
  * @param clusterPaths the remote clusters to reach; their connections are part of {@code relay}
  */
 public record Plan(
-        Subject self,
-        @Nullable IpAddress ownAddress,
-        PersistentSortedMap<String, PlannedResource<IpResource>> ip,
-        PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
-        PersistentSortedMap<String, PlannedResource<Conflist>> cni,
-        PersistentSortedMap<String, PlannedResource<IpsecResource>> relay,
-        PersistentSortedMap<String, PlannedResource<IpsecResource>> direct,
-        PersistentSortedMap<Subject, PeerPlan> peers,
-        CloudAccessPlan cloud,
-        RemoteClusterPathPlan clusterPaths,
-        ConnectorAssignment assignment) {
+    Subject self,
+    @Nullable IpAddress ownAddress,
+    PersistentSortedMap<String, PlannedResource<IpResource>> ip,
+    PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
+    PersistentSortedMap<String, PlannedResource<Conflist>> cni,
+    PersistentSortedMap<String, PlannedResource<IpsecResource>> relay,
+    PersistentSortedMap<String, PlannedResource<IpsecResource>> direct,
+    PersistentSortedMap<Subject, PeerPlan> peers,
+    CloudAccessPlan cloud,
+    RemoteClusterPathPlan clusterPaths,
+    ConnectorAssignment assignment) {
 
-    /** Creates a plan without remote clusters from any sorted maps. */
-    public Plan(
-            Subject self,
-            @Nullable IpAddress ownAddress,
-            SortedMap<String, PlannedResource<IpResource>> ip,
-            SortedMap<String, PlannedResource<FilterResource>> filter,
-            SortedMap<String, PlannedResource<Conflist>> cni,
-            SortedMap<String, PlannedResource<IpsecResource>> relay,
-            SortedMap<String, PlannedResource<IpsecResource>> direct,
-            SortedMap<Subject, PeerPlan> peers,
-            CloudAccessPlan cloud) {
-        this(
-                self,
-                ownAddress,
-                PersistentSortedMap.copyOf(ip),
-                PersistentSortedMap.copyOf(filter),
-                PersistentSortedMap.copyOf(cni),
-                PersistentSortedMap.copyOf(relay),
-                PersistentSortedMap.copyOf(direct),
-                PersistentSortedMap.copyOf(peers),
-                cloud,
-                RemoteClusterPathPlan.NONE,
-                ConnectorAssignment.NONE);
+  /** Creates a plan without remote clusters from any sorted maps. */
+  public Plan(
+      Subject self,
+      @Nullable IpAddress ownAddress,
+      SortedMap<String, PlannedResource<IpResource>> ip,
+      SortedMap<String, PlannedResource<FilterResource>> filter,
+      SortedMap<String, PlannedResource<Conflist>> cni,
+      SortedMap<String, PlannedResource<IpsecResource>> relay,
+      SortedMap<String, PlannedResource<IpsecResource>> direct,
+      SortedMap<Subject, PeerPlan> peers,
+      CloudAccessPlan cloud) {
+    this(
+        self,
+        ownAddress,
+        PersistentSortedMap.copyOf(ip),
+        PersistentSortedMap.copyOf(filter),
+        PersistentSortedMap.copyOf(cni),
+        PersistentSortedMap.copyOf(relay),
+        PersistentSortedMap.copyOf(direct),
+        PersistentSortedMap.copyOf(peers),
+        cloud,
+        RemoteClusterPathPlan.NONE,
+        ConnectorAssignment.NONE);
+  }
+
+  /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
+  Plan with(RemoteClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
+    return withTunnels(ip, relay.withAll(connections), direct, peers, paths);
+  }
+
+  /** Returns a copy with different tunnels and the IP resources that they need. */
+  Plan withTunnels(
+      PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
+      PersistentSortedMap<String, PlannedResource<IpsecResource>> otherRelay,
+      PersistentSortedMap<String, PlannedResource<IpsecResource>> otherDirect,
+      PersistentSortedMap<Subject, PeerPlan> otherPeers,
+      RemoteClusterPathPlan paths) {
+    return new Plan(
+        self,
+        ownAddress,
+        otherIp,
+        filter,
+        cni,
+        otherRelay,
+        otherDirect,
+        otherPeers,
+        cloud,
+        paths,
+        assignment);
+  }
+
+  /**
+   * Returns the plan for path selection, in which the {@link RemoteClusterPathPlan#edges} are peers
+   * too. Returns this plan if there are none.
+   */
+  public Plan withRemoteEdgesAsPeers() {
+    if (clusterPaths.edges().isEmpty()) {
+      return this;
     }
+    return withPeers(peers.withAll(clusterPaths.edges()));
+  }
 
-    /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
-    Plan with(
-            RemoteClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
-        return withTunnels(ip, relay.withAll(connections), direct, peers, paths);
+  /**
+   * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.
+   */
+  public Stream<PeerPlan> tunnels() {
+    return peers.values().stream()
+        .flatMap(peer -> Stream.of(peer, peer.alternates().endToEnd()))
+        .filter(Objects::nonNull);
+  }
+
+  /** Returns the resources of the IKE daemon for end-to-end tunnels. */
+  public SortedMap<String, PlannedResource<IpsecResource>> endToEnd() {
+    var resources =
+        new TreeMap<String, PlannedResource<IpsecResource>>(
+            PersistentSortedMap.withPrefix(direct, "key "));
+    // This spares a connector from visiting all its peers.
+    if (!ofType(filter, FilterResource.EndToEndCidr.class).isEmpty()) {
+      tunnels()
+          .filter(tunnel -> tunnel.daemon() == PeerPlan.IkeDaemon.END_TO_END)
+          .forEach(tunnel -> {
+            var connection = Objects.requireNonNull(tunnel.connection());
+            resources.put(connection.key(), new PlannedResource<>(connection, tunnel.reason()));
+          });
     }
+    return resources;
+  }
 
-    /** Returns a copy with different tunnels and the IP resources that they need. */
-    Plan withTunnels(
-            PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
-            PersistentSortedMap<String, PlannedResource<IpsecResource>> otherRelay,
-            PersistentSortedMap<String, PlannedResource<IpsecResource>> otherDirect,
-            PersistentSortedMap<Subject, PeerPlan> otherPeers,
-            RemoteClusterPathPlan paths) {
-        return new Plan(
-                self,
-                ownAddress,
-                otherIp,
-                filter,
-                cni,
-                otherRelay,
-                otherDirect,
-                otherPeers,
-                cloud,
-                paths,
-                assignment);
+  /** Returns a copy with the same resources and other peers. */
+  public Plan withPeers(PersistentSortedMap<Subject, PeerPlan> others) {
+    return withTunnels(ip, relay, direct, others, clusterPaths);
+  }
+
+  /** Rewrites the tunnels of an edge, including those to the connectors that it does not use. */
+  public Plan withAllTunnels(UnaryOperator<Plan> rewrite) {
+    var unassigned = assignment.unassigned();
+    if (unassigned.isEmpty() || isForwarding()) {
+      return rewrite.apply(this);
     }
+    var all = rewrite.apply(withPeers(peers.withAll(unassigned)));
+    var used = all.peers;
+    for (var connector : assignment.unassigned().keySet()) {
+      unassigned = unassigned.with(connector, used.get(connector));
+      used = used.with(connector, null);
+    }
+    return new Plan(
+        self,
+        ownAddress,
+        all.ip,
+        all.filter,
+        cni,
+        all.relay,
+        all.direct,
+        used,
+        all.cloud,
+        all.clusterPaths,
+        new ConnectorAssignment(assignment.preferred(), assignment.wanted(), unassigned));
+  }
 
-    /**
-     * Returns the plan for path selection, in which the {@link RemoteClusterPathPlan#edges} are
-     * peers too. Returns this plan if there are none.
-     */
-    public Plan withRemoteEdgesAsPeers() {
-        if (clusterPaths.edges().isEmpty()) {
-            return this;
+  /** Returns whether the node is one of several connectors, which forward for each other. */
+  public boolean isForwarding() {
+    return ip.containsKey(IpResource.OverlayDevice.BETWEEN_CONNECTORS.key());
+  }
+
+  /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
+  public boolean hasSameResources(Plan other) {
+    return ip.hasSameKeys(other.ip)
+        && filter.hasSameKeys(other.filter)
+        && cni.hasSameKeys(other.cni)
+        && relay.hasSameKeys(other.relay)
+        && direct.hasSameKeys(other.direct)
+        && endToEnd().keySet().equals(other.endToEnd().keySet())
+        && cloud.equals(other.cloud);
+  }
+
+  /**
+   * Returns a copy with different IP resources, filter resources and cloud plan, and the same
+   * tunnels.
+   */
+  Plan with(
+      PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
+      PersistentSortedMap<String, PlannedResource<FilterResource>> otherFilter,
+      CloudAccessPlan otherCloud) {
+    return new Plan(
+        self,
+        ownAddress,
+        otherIp,
+        otherFilter,
+        cni,
+        relay,
+        direct,
+        peers,
+        otherCloud,
+        clusterPaths,
+        assignment);
+  }
+
+  /**
+   * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns
+   * this plan if the collection is empty.
+   */
+  Plan withConnectors(Collection<PeerPlan> moved) {
+    if (moved.isEmpty()) {
+      return this;
+    }
+    var otherPeers = peers;
+    var otherRelay = relay;
+    for (var peer : moved) {
+      var previous = Objects.requireNonNull(peers.get(peer.peer()));
+      var connection = Objects.requireNonNull(peer.connection());
+      otherPeers = otherPeers.with(peer.peer(), peer);
+      otherRelay =
+          otherRelay
+              .with(Objects.requireNonNull(previous.connection()).key(), null)
+              .with(connection.key(), new PlannedResource<>(connection, peer.reason()));
+    }
+    return withTunnels(ip, otherRelay, direct, otherPeers, clusterPaths);
+  }
+
+  /**
+   * Indexes resources by key. If two rules plan the same resource, the reason of the first rule is
+   * used.
+   */
+  static <R extends HostResource> PersistentSortedMap<String, PlannedResource<R>> byKey(
+      Collection<PlannedResource<R>> resources) {
+    var map = new TreeMap<String, PlannedResource<R>>();
+    resources.forEach(planned -> map.putIfAbsent(planned.resource().key(), planned));
+    return PersistentSortedMap.copyOf(map);
+  }
+
+  /** Returns whether the plan assigns the address to the host. */
+  public boolean hasAddress(IpAddress address) {
+    return resources(IpResource.Address.class).stream()
+        .anyMatch(each -> each.address().equals(address));
+  }
+
+  /** Returns the IP or filter resources of one record type, in the order of their keys. */
+  public <T extends HostResource> List<T> resources(Class<T> type) {
+    var planned = IpResource.class.isAssignableFrom(type) ? ofType(ip, type) : ofType(filter, type);
+    return planned.stream().map(each -> type.cast(each.resource())).toList();
+  }
+
+  /** Returns the first of the {@link #resources}, or null if there is none. */
+  public <T extends HostResource> @Nullable T first(Class<T> type) {
+    return resources(type).stream().findFirst().orElse(null);
+  }
+
+  /**
+   * Returns the entries of one record type without visiting the others, of which a connector has
+   * very many. The entries of a type are adjacent, so a binary search finds the end of each type.
+   */
+  public static <R extends HostResource> List<PlannedResource<R>> ofType(
+      PersistentSortedMap<String, PlannedResource<R>> all, Class<?> type) {
+    for (int start = 0, end; start < all.size(); start = end) {
+      var current = all.valueAt(start).resource().getClass();
+      end = all.size();
+      for (int last = start; end - last > 1; ) {
+        int middle = (last + end) >>> 1;
+        if (current.isInstance(all.valueAt(middle).resource())) {
+          last = middle;
+        } else {
+          end = middle;
         }
-        return withPeers(peers.withAll(clusterPaths.edges()));
+      }
+      if (current == type) {
+        return IntStream.range(start, end).mapToObj(all::valueAt).toList();
+      }
     }
-
-    /**
-     * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.
-     */
-    public Stream<PeerPlan> tunnels() {
-        return peers.values().stream()
-                .flatMap(peer -> Stream.of(peer, peer.alternates().endToEnd()))
-                .filter(Objects::nonNull);
-    }
-
-    /** Returns the resources of the IKE daemon for end-to-end tunnels. */
-    public SortedMap<String, PlannedResource<IpsecResource>> endToEnd() {
-        var resources =
-                new TreeMap<String, PlannedResource<IpsecResource>>(
-                        PersistentSortedMap.withPrefix(direct, "key "));
-        // This spares a connector from visiting all its peers.
-        if (!ofType(filter, FilterResource.EndToEndCidr.class).isEmpty()) {
-            tunnels()
-                    .filter(tunnel -> tunnel.daemon() == PeerPlan.IkeDaemon.END_TO_END)
-                    .forEach(tunnel -> {
-                        var connection = Objects.requireNonNull(tunnel.connection());
-                        resources.put(
-                                connection.key(),
-                                new PlannedResource<>(connection, tunnel.reason()));
-                    });
-        }
-        return resources;
-    }
-
-    /** Returns a copy with the same resources and other peers. */
-    public Plan withPeers(PersistentSortedMap<Subject, PeerPlan> others) {
-        return withTunnels(ip, relay, direct, others, clusterPaths);
-    }
-
-    /** Rewrites the tunnels of an edge, including those to the connectors that it does not use. */
-    public Plan withAllTunnels(UnaryOperator<Plan> rewrite) {
-        var unassigned = assignment.unassigned();
-        if (unassigned.isEmpty() || isForwarding()) {
-            return rewrite.apply(this);
-        }
-        var all = rewrite.apply(withPeers(peers.withAll(unassigned)));
-        var used = all.peers;
-        for (var connector : assignment.unassigned().keySet()) {
-            unassigned = unassigned.with(connector, used.get(connector));
-            used = used.with(connector, null);
-        }
-        return new Plan(
-                self,
-                ownAddress,
-                all.ip,
-                all.filter,
-                cni,
-                all.relay,
-                all.direct,
-                used,
-                all.cloud,
-                all.clusterPaths,
-                new ConnectorAssignment(assignment.preferred(), assignment.wanted(), unassigned));
-    }
-
-    /** Returns whether the node is one of several connectors, which forward for each other. */
-    public boolean isForwarding() {
-        return ip.containsKey(IpResource.OverlayDevice.BETWEEN_CONNECTORS.key());
-    }
-
-    /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
-    public boolean hasSameResources(Plan other) {
-        return ip.hasSameKeys(other.ip)
-                && filter.hasSameKeys(other.filter)
-                && cni.hasSameKeys(other.cni)
-                && relay.hasSameKeys(other.relay)
-                && direct.hasSameKeys(other.direct)
-                && endToEnd().keySet().equals(other.endToEnd().keySet())
-                && cloud.equals(other.cloud);
-    }
-
-    /**
-     * Returns a copy with different IP resources, filter resources and cloud plan, and the same
-     * tunnels.
-     */
-    Plan with(
-            PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
-            PersistentSortedMap<String, PlannedResource<FilterResource>> otherFilter,
-            CloudAccessPlan otherCloud) {
-        return new Plan(
-                self,
-                ownAddress,
-                otherIp,
-                otherFilter,
-                cni,
-                relay,
-                direct,
-                peers,
-                otherCloud,
-                clusterPaths,
-                assignment);
-    }
-
-    /**
-     * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns
-     * this plan if the collection is empty.
-     */
-    Plan withConnectors(Collection<PeerPlan> moved) {
-        if (moved.isEmpty()) {
-            return this;
-        }
-        var otherPeers = peers;
-        var otherRelay = relay;
-        for (var peer : moved) {
-            var previous = Objects.requireNonNull(peers.get(peer.peer()));
-            var connection = Objects.requireNonNull(peer.connection());
-            otherPeers = otherPeers.with(peer.peer(), peer);
-            otherRelay =
-                    otherRelay
-                            .with(Objects.requireNonNull(previous.connection()).key(), null)
-                            .with(
-                                    connection.key(),
-                                    new PlannedResource<>(connection, peer.reason()));
-        }
-        return withTunnels(ip, otherRelay, direct, otherPeers, clusterPaths);
-    }
-
-    /**
-     * Indexes resources by key. If two rules plan the same resource, the reason of the first rule
-     * is used.
-     */
-    static <R extends HostResource> PersistentSortedMap<String, PlannedResource<R>> byKey(
-            Collection<PlannedResource<R>> resources) {
-        var map = new TreeMap<String, PlannedResource<R>>();
-        resources.forEach(planned -> map.putIfAbsent(planned.resource().key(), planned));
-        return PersistentSortedMap.copyOf(map);
-    }
-
-    /** Returns whether the plan assigns the address to the host. */
-    public boolean hasAddress(IpAddress address) {
-        return resources(IpResource.Address.class).stream()
-                .anyMatch(each -> each.address().equals(address));
-    }
-
-    /** Returns the IP or filter resources of one record type, in the order of their keys. */
-    public <T extends HostResource> List<T> resources(Class<T> type) {
-        var planned =
-                IpResource.class.isAssignableFrom(type) ? ofType(ip, type) : ofType(filter, type);
-        return planned.stream().map(each -> type.cast(each.resource())).toList();
-    }
-
-    /** Returns the first of the {@link #resources}, or null if there is none. */
-    public <T extends HostResource> @Nullable T first(Class<T> type) {
-        return resources(type).stream().findFirst().orElse(null);
-    }
-
-    /**
-     * Returns the entries of one record type without visiting the others, of which a connector has
-     * very many. The entries of a type are adjacent, so a binary search finds the end of each type.
-     */
-    public static <R extends HostResource> List<PlannedResource<R>> ofType(
-            PersistentSortedMap<String, PlannedResource<R>> all, Class<?> type) {
-        for (int start = 0, end; start < all.size(); start = end) {
-            var current = all.valueAt(start).resource().getClass();
-            end = all.size();
-            for (int last = start; end - last > 1; ) {
-                int middle = (last + end) >>> 1;
-                if (current.isInstance(all.valueAt(middle).resource())) {
-                    last = middle;
-                } else {
-                    end = middle;
-                }
-            }
-            if (current == type) {
-                return IntStream.range(start, end).mapToObj(all::valueAt).toList();
-            }
-        }
-        return List.of();
-    }
+    return List.of();
+  }
 }

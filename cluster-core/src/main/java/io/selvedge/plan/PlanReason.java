@@ -12,12 +12,12 @@ import java.util.List;
  *     subject@version}
  */
 public record PlanReason(String rule, List<String> records) {
-    public PlanReason {
-        records = List.copyOf(records);
-    }
+  public PlanReason {
+    records = List.copyOf(records);
+  }
 
-    @Override
-    public String toString() {
-        return records.isEmpty() ? rule : rule + " (" + String.join(", ", records) + ")";
-    }
+  @Override
+  public String toString() {
+    return records.isEmpty() ? rule : rule + " (" + String.join(", ", records) + ")";
+  }
 }

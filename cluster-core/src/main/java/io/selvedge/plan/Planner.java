@@ -11,14 +11,14 @@ import io.selvedge.replication.trust.View;
  * opposite traffic selectors, and exactly one initiator per tunnel.
  */
 public final class Planner {
-    private Planner() {}
+  private Planner() {}
 
-    /**
-     * Returns the plan for the node {@code self}. The plan is empty if the view has no fabric
-     * settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and
-     * allows no fabric traffic.
-     */
-    public static Plan plan(Subject self, View view, HostNetworkSettings config) {
-        return new IncrementalPlanner(self, config).next(view);
-    }
+  /**
+   * Returns the plan for the node {@code self}. The plan is empty if the view has no fabric
+   * settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and allows
+   * no fabric traffic.
+   */
+  public static Plan plan(Subject self, View view, HostNetworkSettings config) {
+    return new IncrementalPlanner(self, config).next(view);
+  }
 }

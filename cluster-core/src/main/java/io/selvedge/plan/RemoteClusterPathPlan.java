@@ -34,121 +34,121 @@ import org.jspecify.annotations.Nullable;
  * @param relayedEdges the reason why no tunnel is possible, for each other remote edge
  */
 public record RemoteClusterPathPlan(
-        boolean connector,
-        boolean host,
-        @Nullable IpAddress controlAddress,
-        SortedMap<String, RemoteCluster> clusters,
-        List<Subject> ownConnectors,
-        List<IpAddress> sources,
-        SortedMap<String, Problem> problems,
-        SortedMap<Subject, PeerPlan> edges,
-        SortedMap<Subject, String> relayedEdges) {
+    boolean connector,
+    boolean host,
+    @Nullable IpAddress controlAddress,
+    SortedMap<String, RemoteCluster> clusters,
+    List<Subject> ownConnectors,
+    List<IpAddress> sources,
+    SortedMap<String, Problem> problems,
+    SortedMap<Subject, PeerPlan> edges,
+    SortedMap<Subject, String> relayedEdges) {
 
-    public static final RemoteClusterPathPlan NONE =
-            new RemoteClusterPathPlan(
-                    false,
-                    false,
-                    null,
-                    new TreeMap<>(),
-                    List.of(),
-                    List.of(),
-                    new TreeMap<>(),
-                    new TreeMap<>(),
-                    new TreeMap<>());
+  public static final RemoteClusterPathPlan NONE =
+      new RemoteClusterPathPlan(
+          false,
+          false,
+          null,
+          new TreeMap<>(),
+          List.of(),
+          List.of(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>());
 
-    public RemoteClusterPathPlan {
-        clusters = Collections.unmodifiableSortedMap(clusters);
-        ownConnectors = List.copyOf(ownConnectors);
-        sources = List.copyOf(sources);
-        problems = Collections.unmodifiableSortedMap(problems);
-        edges = Collections.unmodifiableSortedMap(edges);
-        relayedEdges = Collections.unmodifiableSortedMap(relayedEdges);
+  public RemoteClusterPathPlan {
+    clusters = Collections.unmodifiableSortedMap(clusters);
+    ownConnectors = List.copyOf(ownConnectors);
+    sources = List.copyOf(sources);
+    problems = Collections.unmodifiableSortedMap(problems);
+    edges = Collections.unmodifiableSortedMap(edges);
+    relayedEdges = Collections.unmodifiableSortedMap(relayedEdges);
+  }
+
+  RemoteClusterPathPlan withEdges(
+      SortedMap<Subject, PeerPlan> planned, SortedMap<Subject, String> relayed) {
+    return new RemoteClusterPathPlan(
+        connector,
+        host,
+        controlAddress,
+        clusters,
+        ownConnectors,
+        sources,
+        problems,
+        planned,
+        relayed);
+  }
+
+  /**
+   * Returns whether the connectors of this cluster can relay traffic to a peer. For a remote edge,
+   * one of them must report a route to its cluster.
+   */
+  public boolean canRelayTo(PeerPlan peer) {
+    return !peer.isRemoteEdge() || reaches(peer.peer().cluster());
+  }
+
+  private boolean reaches(String cluster) {
+    var remote = clusters.get(cluster);
+    return remote != null
+        && remote.reported().values().stream()
+            .anyMatch(route -> route.state() != RemoteClusterRoutes.State.DOWN);
+  }
+
+  /**
+   * Another cluster of the cluster set.
+   *
+   * @param partner whether the cluster shares a Community with this cluster
+   * @param prefixes the pod CIDRs that this node routes to the cluster through the overlay
+   * @param tunnels the tunnels to the cluster's connectors in order of preference; empty unless
+   *     this node is a connector
+   * @param reported the route to the cluster that each connector of this cluster has published
+   */
+  public record RemoteCluster(
+      String name,
+      boolean host,
+      boolean partner,
+      SortedSet<Cidr> prefixes,
+      List<Tunnel> tunnels,
+      SortedMap<Subject, RemoteClusterRoutes.Route> reported) {
+    public RemoteCluster {
+      prefixes = Collections.unmodifiableSortedSet(prefixes);
+      tunnels = List.copyOf(tunnels);
+      reported = Collections.unmodifiableSortedMap(reported);
+    }
+  }
+
+  /**
+   * The tunnel to one connector of a remote cluster. Either end may initiate it.
+   *
+   * @param connector the node name of the remote connector
+   * @param address the control address of the remote connector
+   * @param preferred whether this end initiates first and resolves duplicate IKE SAs
+   * @param inbound the connection that accepts the remote connector from any address
+   * @param outbound one connection for each public address of the remote connector
+   */
+  public record Tunnel(
+      String cluster,
+      String connector,
+      IpAddress address,
+      boolean preferred,
+      Connection inbound,
+      List<Connection> outbound) {
+    public Tunnel {
+      outbound = List.copyOf(outbound);
     }
 
-    RemoteClusterPathPlan withEdges(
-            SortedMap<Subject, PeerPlan> planned, SortedMap<Subject, String> relayed) {
-        return new RemoteClusterPathPlan(
-                connector,
-                host,
-                controlAddress,
-                clusters,
-                ownConnectors,
-                sources,
-                problems,
-                planned,
-                relayed);
+    /** Returns the IKE identity of the remote connector, which is unique in the cluster set. */
+    public String id() {
+      return inbound.remoteId();
     }
 
-    /**
-     * Returns whether the connectors of this cluster can relay traffic to a peer. For a remote
-     * edge, one of them must report a route to its cluster.
-     */
-    public boolean canRelayTo(PeerPlan peer) {
-        return !peer.isRemoteEdge() || reaches(peer.peer().cluster());
+    public Stream<Connection> connections() {
+      return Stream.concat(Stream.of(inbound), outbound.stream());
     }
+  }
 
-    private boolean reaches(String cluster) {
-        var remote = clusters.get(cluster);
-        return remote != null
-                && remote.reported().values().stream()
-                        .anyMatch(route -> route.state() != RemoteClusterRoutes.State.DOWN);
-    }
-
-    /**
-     * Another cluster of the cluster set.
-     *
-     * @param partner whether the cluster shares a Community with this cluster
-     * @param prefixes the pod CIDRs that this node routes to the cluster through the overlay
-     * @param tunnels the tunnels to the cluster's connectors in order of preference; empty unless
-     *     this node is a connector
-     * @param reported the route to the cluster that each connector of this cluster has published
-     */
-    public record RemoteCluster(
-            String name,
-            boolean host,
-            boolean partner,
-            SortedSet<Cidr> prefixes,
-            List<Tunnel> tunnels,
-            SortedMap<Subject, RemoteClusterRoutes.Route> reported) {
-        public RemoteCluster {
-            prefixes = Collections.unmodifiableSortedSet(prefixes);
-            tunnels = List.copyOf(tunnels);
-            reported = Collections.unmodifiableSortedMap(reported);
-        }
-    }
-
-    /**
-     * The tunnel to one connector of a remote cluster. Either end may initiate it.
-     *
-     * @param connector the node name of the remote connector
-     * @param address the control address of the remote connector
-     * @param preferred whether this end initiates first and resolves duplicate IKE SAs
-     * @param inbound the connection that accepts the remote connector from any address
-     * @param outbound one connection for each public address of the remote connector
-     */
-    public record Tunnel(
-            String cluster,
-            String connector,
-            IpAddress address,
-            boolean preferred,
-            Connection inbound,
-            List<Connection> outbound) {
-        public Tunnel {
-            outbound = List.copyOf(outbound);
-        }
-
-        /** Returns the IKE identity of the remote connector, which is unique in the cluster set. */
-        public String id() {
-            return inbound.remoteId();
-        }
-
-        public Stream<Connection> connections() {
-            return Stream.concat(Stream.of(inbound), outbound.stream());
-        }
-    }
-
-    /** Returns the tunnels to the connectors of all remote clusters. */
-    public List<Tunnel> tunnels() {
-        return clusters.values().stream().flatMap(each -> each.tunnels().stream()).toList();
-    }
+  /** Returns the tunnels to the connectors of all remote clusters. */
+  public List<Tunnel> tunnels() {
+    return clusters.values().stream().flatMap(each -> each.tunnels().stream()).toList();
+  }
 }

@@ -16,36 +16,36 @@ import java.util.TreeMap;
  * connector's last record still lists the clusters that it reached.
  */
 public final class RemoteClusterRouteRewriter {
-    private RemoteClusterRouteRewriter() {}
+  private RemoteClusterRouteRewriter() {}
 
-    /**
-     * Returns the plan with the reachable connectors first for each remote prefix. The other
-     * connectors remain in the plan, because the agent's pods do not need the tunnel itself.
-     */
-    public static Plan of(Plan plan, View view, Set<Subject> reachable) {
-        var cloud = plan.cloud();
-        var settings = view.fabricSettings();
-        if (settings == null || cloud.connectorsByRemotePrefix().isEmpty()) {
-            return plan;
-        }
-        var preferred = new HashSet<IpAddress>();
-        for (var peer : reachable) {
-            var grant = view.nodeGrant(peer);
-            if (grant != null) {
-                preferred.addAll(settings.cloud().probeAddresses(grant));
-            }
-        }
-        var order = Comparator.comparing((IpAddress address) -> !preferred.contains(address));
-        var connectors = new TreeMap<>(cloud.connectorsByRemotePrefix());
-        connectors.replaceAll((_, addresses) -> addresses.stream().sorted(order).toList());
-        return plan.with(
-                plan.ip(),
-                plan.filter(),
-                new CloudAccessPlan(
-                        cloud.gateways(),
-                        cloud.connectorAddresses(),
-                        cloud.connectorsByPrefix(),
-                        connectors,
-                        cloud.hosts()));
+  /**
+   * Returns the plan with the reachable connectors first for each remote prefix. The other
+   * connectors remain in the plan, because the agent's pods do not need the tunnel itself.
+   */
+  public static Plan of(Plan plan, View view, Set<Subject> reachable) {
+    var cloud = plan.cloud();
+    var settings = view.fabricSettings();
+    if (settings == null || cloud.connectorsByRemotePrefix().isEmpty()) {
+      return plan;
     }
+    var preferred = new HashSet<IpAddress>();
+    for (var peer : reachable) {
+      var grant = view.nodeGrant(peer);
+      if (grant != null) {
+        preferred.addAll(settings.cloud().probeAddresses(grant));
+      }
+    }
+    var order = Comparator.comparing((IpAddress address) -> !preferred.contains(address));
+    var connectors = new TreeMap<>(cloud.connectorsByRemotePrefix());
+    connectors.replaceAll((_, addresses) -> addresses.stream().sorted(order).toList());
+    return plan.with(
+        plan.ip(),
+        plan.filter(),
+        new CloudAccessPlan(
+            cloud.gateways(),
+            cloud.connectorAddresses(),
+            cloud.connectorsByPrefix(),
+            connectors,
+            cloud.hosts()));
+  }
 }

@@ -13,42 +13,41 @@ import java.util.Set;
  * its datagrams to a loopback address, and the node agent forwards them to the connector over TCP.
  */
 public final class TcpFallbackPlanRewriter {
-    /** The UDP port of every loopback endpoint for TCP fallback. */
-    public static final int PORT = 4501;
+  /** The UDP port of every loopback endpoint for TCP fallback. */
+  public static final int PORT = 4501;
 
-    private TcpFallbackPlanRewriter() {}
+  private TcpFallbackPlanRewriter() {}
 
-    /**
-     * Returns the loopback address for TCP fallback to a connector: 127.45 followed by the last two
-     * bytes of the connector's fabric address.
-     */
-    public static IpAddress loopbackAddress(PeerPlan connector) {
-        var fabric = connector.address().bytes().toArray();
-        return IpAddress.of(
-                new byte[] {127, 45, fabric[fabric.length - 2], fabric[fabric.length - 1]});
+  /**
+   * Returns the loopback address for TCP fallback to a connector: 127.45 followed by the last two
+   * bytes of the connector's fabric address.
+   */
+  public static IpAddress loopbackAddress(PeerPlan connector) {
+    var fabric = connector.address().bytes().toArray();
+    return IpAddress.of(new byte[] {127, 45, fabric[fabric.length - 2], fabric[fabric.length - 1]});
+  }
+
+  /**
+   * Returns the plan with the tunnels to the given connectors moved to TCP, if the connectors offer
+   * a TCP port. Returns the same plan if no tunnel moves.
+   */
+  public static Plan of(Plan plan, Set<Subject> blocked) {
+    var moved = new ArrayList<PeerPlan>();
+    for (var connector : blocked) {
+      var peer = plan.peers().get(connector);
+      var overUdp = peer == null ? null : peer.connection();
+      if (peer != null
+          && overUdp != null
+          && overUdp.initiator()
+          && peer.alternates().tcpPort() != 0) {
+        int port = peer.alternates().tcpPort();
+        moved.add(
+            peer.withConnection(
+                overUdp.withRemote(List.of(loopbackAddress(peer)), PORT),
+                "over TCP port %d because UDP is blocked".formatted(port),
+                peer.alternates().withUdpConnection(overUdp)));
+      }
     }
-
-    /**
-     * Returns the plan with the tunnels to the given connectors moved to TCP, if the connectors
-     * offer a TCP port. Returns the same plan if no tunnel moves.
-     */
-    public static Plan of(Plan plan, Set<Subject> blocked) {
-        var moved = new ArrayList<PeerPlan>();
-        for (var connector : blocked) {
-            var peer = plan.peers().get(connector);
-            var overUdp = peer == null ? null : peer.connection();
-            if (peer != null
-                    && overUdp != null
-                    && overUdp.initiator()
-                    && peer.alternates().tcpPort() != 0) {
-                int port = peer.alternates().tcpPort();
-                moved.add(
-                        peer.withConnection(
-                                overUdp.withRemote(List.of(loopbackAddress(peer)), PORT),
-                                "over TCP port %d because UDP is blocked".formatted(port),
-                                peer.alternates().withUdpConnection(overUdp)));
-            }
-        }
-        return plan.withConnectors(moved);
-    }
+    return plan.withConnectors(moved);
+  }
 }

@@ -20,58 +20,58 @@ import org.jspecify.annotations.Nullable;
  * give the same tunnel.
  */
 record TunnelEnd(
-        Subject node,
-        TrustedPayload<NodeGrant> grant,
-        @Nullable TrustedPayload<Endpoint> endpoint,
-        @Nullable TrustedPayload<ObservedNatEndpoint> observation,
-        @Nullable TrustedPayload<NatMapping> mapping,
-        List<Subject> connectors) {
-    /**
-     * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are
-     * needed to find a direct path.
-     */
-    static TunnelEnd of(View view, Subject node) {
-        return new TunnelEnd(
-                node,
-                grantOf(view, node),
-                view.endpoint(node),
-                view.observation(node),
-                view.mapping(node),
-                List.of());
-    }
+    Subject node,
+    TrustedPayload<NodeGrant> grant,
+    @Nullable TrustedPayload<Endpoint> endpoint,
+    @Nullable TrustedPayload<ObservedNatEndpoint> observation,
+    @Nullable TrustedPayload<NatMapping> mapping,
+    List<Subject> connectors) {
+  /**
+   * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are
+   * needed to find a direct path.
+   */
+  static TunnelEnd of(View view, Subject node) {
+    return new TunnelEnd(
+        node,
+        grantOf(view, node),
+        view.endpoint(node),
+        view.observation(node),
+        view.mapping(node),
+        List.of());
+  }
 
-    /**
-     * Returns the tunnel end without address records. Tunnels to connectors do not need them,
-     * because the fabric settings contain the connector addresses.
-     */
-    static TunnelEnd withoutEndpoints(View view, Subject node) {
-        return new TunnelEnd(node, grantOf(view, node), null, null, null, view.connectorsOf(node));
-    }
+  /**
+   * Returns the tunnel end without address records. Tunnels to connectors do not need them, because
+   * the fabric settings contain the connector addresses.
+   */
+  static TunnelEnd withoutEndpoints(View view, Subject node) {
+    return new TunnelEnd(node, grantOf(view, node), null, null, null, view.connectorsOf(node));
+  }
 
-    NodeGrant payload() {
-        return grant.payload();
-    }
+  NodeGrant payload() {
+    return grant.payload();
+  }
 
-    /** Returns the node's pod CIDRs and its fabric address. */
-    SortedSet<Cidr> prefixes() {
-        var prefixes = new TreeSet<>(payload().podCidrs());
-        prefixes.addAll(address());
-        return prefixes;
-    }
+  /** Returns the node's pod CIDRs and its fabric address. */
+  SortedSet<Cidr> prefixes() {
+    var prefixes = new TreeSet<>(payload().podCidrs());
+    prefixes.addAll(address());
+    return prefixes;
+  }
 
-    /** Returns a set that contains only the node's fabric address, as a host prefix. */
-    SortedSet<Cidr> address() {
-        var address = new TreeSet<Cidr>();
-        address.add(payload().fabricAddress().asCidr());
-        return address;
-    }
+  /** Returns a set that contains only the node's fabric address, as a host prefix. */
+  SortedSet<Cidr> address() {
+    var address = new TreeSet<Cidr>();
+    address.add(payload().fabricAddress().asCidr());
+    return address;
+  }
 
-    private static TrustedPayload<NodeGrant> grantOf(View view, Subject node) {
-        var grant = view.grant(node);
-        if (grant == null) {
-            throw new IllegalStateException(
-                    "cannot plan a tunnel for " + node + ": the node has no grant");
-        }
-        return grant;
+  private static TrustedPayload<NodeGrant> grantOf(View view, Subject node) {
+    var grant = view.grant(node);
+    if (grant == null) {
+      throw new IllegalStateException(
+          "cannot plan a tunnel for " + node + ": the node has no grant");
     }
+    return grant;
+  }
 }

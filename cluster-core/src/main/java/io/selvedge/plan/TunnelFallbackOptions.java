@@ -28,51 +28,51 @@ import org.jspecify.annotations.Nullable;
  *     exhausted their data budgets
  */
 public record TunnelFallbackOptions(
-        boolean usesOtherConnector,
-        @Nullable HolePunchMappings punch,
-        int tcpPort,
-        @Nullable Connection overUdp,
-        @Nullable IkeWorkerAssignment assigned,
-        boolean relays,
-        List<Route> edgeRelayRoutes,
-        @Nullable PeerPlan endToEnd,
-        List<IpAddress> barred) {
-    public static final TunnelFallbackOptions NONE = relayed(List.of(), null);
+    boolean usesOtherConnector,
+    @Nullable HolePunchMappings punch,
+    int tcpPort,
+    @Nullable Connection overUdp,
+    @Nullable IkeWorkerAssignment assigned,
+    boolean relays,
+    List<Route> edgeRelayRoutes,
+    @Nullable PeerPlan endToEnd,
+    List<IpAddress> barred) {
+  public static final TunnelFallbackOptions NONE = relayed(List.of(), null);
 
-    public TunnelFallbackOptions {
-        edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
-        barred = List.copyOf(barred);
-    }
+  public TunnelFallbackOptions {
+    edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
+    barred = List.copyOf(barred);
+  }
 
-    static TunnelFallbackOptions relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd) {
-        return new TunnelFallbackOptions(
-                false, null, 0, null, null, false, edgeRelayRoutes, endToEnd, List.of());
-    }
+  static TunnelFallbackOptions relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd) {
+    return new TunnelFallbackOptions(
+        false, null, 0, null, null, false, edgeRelayRoutes, endToEnd, List.of());
+  }
 
-    TunnelFallbackOptions withUdpConnection(Connection udp) {
-        return new TunnelFallbackOptions(
-                false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, endToEnd, barred);
-    }
+  TunnelFallbackOptions withUdpConnection(Connection udp) {
+    return new TunnelFallbackOptions(
+        false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, endToEnd, barred);
+  }
 
-    TunnelFallbackOptions withBarred(List<IpAddress> own) {
-        return new TunnelFallbackOptions(
-                usesOtherConnector,
-                punch,
-                tcpPort,
-                overUdp,
-                assigned,
-                relays,
-                edgeRelayRoutes,
-                endToEnd,
-                own);
-    }
+  TunnelFallbackOptions withBarred(List<IpAddress> own) {
+    return new TunnelFallbackOptions(
+        usesOtherConnector,
+        punch,
+        tcpPort,
+        overUdp,
+        assigned,
+        relays,
+        edgeRelayRoutes,
+        endToEnd,
+        own);
+  }
 
-    /**
-     * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
-     * while the worker is unreachable.
-     */
-    public record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
+  /**
+   * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
+   * while the worker is unreachable.
+   */
+  public record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
 
-    /** The external NAT mappings of the two ends of a hole-punched tunnel. */
-    public record HolePunchMappings(NatMapping local, NatMapping remote) {}
+  /** The external NAT mappings of the two ends of a hole-punched tunnel. */
+  public record HolePunchMappings(NatMapping local, NatMapping remote) {}
 }

@@ -28,352 +28,329 @@ import org.jspecify.annotations.Nullable;
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
 record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config) {
-    PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
-        return switch (peering.kind()) {
-            case CONNECTOR -> viaConnector(peering, here, there);
-            case COMMUNITY -> direct(peering, here, here.prefixes(), there, there.prefixes());
-            case BACKBONE -> direct(peering, here, here.address(), there, there.address());
-            case REMOTE_EDGE, END_TO_END ->
-                    throw new IllegalArgumentException("not a peering of two grants");
-        };
+  PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
+    return switch (peering.kind()) {
+      case CONNECTOR -> viaConnector(peering, here, there);
+      case COMMUNITY -> direct(peering, here, here.prefixes(), there, there.prefixes());
+      case BACKBONE -> direct(peering, here, here.address(), there, there.address());
+      case REMOTE_EDGE, END_TO_END ->
+          throw new IllegalArgumentException("not a peering of two grants");
+    };
+  }
+
+  /**
+   * Plans one end of the tunnel between a connector and another node, which is the initiator. With
+   * several connectors, the first CHILD_SA covers only the two nodes, so that each connector can be
+   * probed separately, and relayed traffic uses a second CHILD_SA. Two connectors need none,
+   * because they use {@link #forwardingRoutes}.
+   */
+  private PeerPlan viaConnector(Peering peering, TunnelEnd here, TunnelEnd there) {
+    var fabric = settings.payload();
+    boolean mesh = isConnector(here) && isConnector(there);
+    boolean initiator = mesh ? here.node().compareTo(there.node()) < 0 : isConnector(there);
+    boolean controlOnly =
+        !mesh && fabric.cloud().usesForeignCni((initiator ? here : there).payload());
+    boolean bothUseOtherCni =
+        fabric.cloud().usesForeignCni(here.payload())
+            && fabric.cloud().usesForeignCni(there.payload());
+    var local = bothUseOtherCni ? here.address() : here.prefixes();
+    var remote = bothUseOtherCni ? there.address() : there.prefixes();
+    var all = new TreeSet<Cidr>(controlOnly ? List.of() : fabric.clusterCidrs());
+    all.add(fabric.fabricCidr());
+    var wide =
+        TrafficSelectors.ofCommonFamilies(
+            isConnector(here) ? all : local, isConnector(there) ? all : remote);
+    int configuredPort =
+        there.payload().publicPort() == 0 ? fabric.ports().udp() : there.payload().publicPort();
+    int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
+    var assigned =
+        fabric.ports().workers() && !mesh
+            ? new TunnelFallbackOptions.IkeWorkerAssignment(
+                IkeWorkerDaemon.of((initiator ? here : there).payload().fabricAddress()), port)
+            : null;
+    List<IpAddress> addresses =
+        initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
+    var target =
+        new RemoteTunnelEndpoint(
+            addresses,
+            assigned != null && initiator ? assigned.worker().port() : port,
+            !addresses.isEmpty());
+    var connection =
+        fabric.hasStandby()
+            ? connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
+                .withTransit(mesh ? null : wide)
+            : connection(here, there, target, wide);
+    boolean usesOtherConnector =
+        fabric.hasStandby()
+            && !isConnector(there)
+            && there.connectors().stream().anyMatch(each -> fabric.connectors().containsKey(each))
+            && !there.connectors().contains(here.node());
+    var records = List.of(settings.record(), here.grant().record(), there.grant().record());
+    return peer(
+        peering.kind(),
+        here,
+        there,
+        PathType.DIRECT,
+        connection,
+        isConnector(here) ? routes(here, remote, config.relayDevice()) : relayRoutes(here, all),
+        new PlanReason(peering.rule(), records),
+        new TunnelFallbackOptions(
+            usesOtherConnector,
+            null,
+            fabric.ports().tcp(),
+            null,
+            assigned,
+            false,
+            List.of(),
+            null,
+            List.of()));
+  }
+
+  /** Returns the routes through a connector, with an MTU that also fits if it forwards. */
+  private List<Route> relayRoutes(TunnelEnd here, SortedSet<Cidr> all) {
+    return routes(here, all, config.relayDevice()).stream()
+        .map(route ->
+            !settings.payload().hasStandby()
+                    || route.keepsMtuWhenForwarded(here.payload().fabricAddress())
+                ? route
+                : route.withMtu(HostNetworkSettings.OVERLAY_MTU))
+        .toList();
+  }
+
+  /**
+   * Returns the routes with which a connector forwards packets for another connector, or for a node
+   * that reports only other connectors as active.
+   */
+  Map<String, PlannedResource<IpResource>> forwardingRoutes(
+      TunnelEnd here, Subject node, View view) {
+    if (!isConnector(here) || !settings.payload().hasStandby()) {
+      return Map.of();
     }
-
-    /**
-     * Plans one end of the tunnel between a connector and another node, which is the initiator.
-     * With several connectors, the first CHILD_SA covers only the two nodes, so that each connector
-     * can be probed separately, and relayed traffic uses a second CHILD_SA. Two connectors need
-     * none, because they use {@link #forwardingRoutes}.
-     */
-    private PeerPlan viaConnector(Peering peering, TunnelEnd here, TunnelEnd there) {
-        var fabric = settings.payload();
-        boolean mesh = isConnector(here) && isConnector(there);
-        boolean initiator = mesh ? here.node().compareTo(there.node()) < 0 : isConnector(there);
-        boolean controlOnly =
-                !mesh && fabric.cloud().usesForeignCni((initiator ? here : there).payload());
-        boolean bothUseOtherCni =
-                fabric.cloud().usesForeignCni(here.payload())
-                        && fabric.cloud().usesForeignCni(there.payload());
-        var local = bothUseOtherCni ? here.address() : here.prefixes();
-        var remote = bothUseOtherCni ? there.address() : there.prefixes();
-        var all = new TreeSet<Cidr>(controlOnly ? List.of() : fabric.clusterCidrs());
-        all.add(fabric.fabricCidr());
-        var wide =
-                TrafficSelectors.ofCommonFamilies(
-                        isConnector(here) ? all : local, isConnector(there) ? all : remote);
-        int configuredPort =
-                there.payload().publicPort() == 0
-                        ? fabric.ports().udp()
-                        : there.payload().publicPort();
-        int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
-        var assigned =
-                fabric.ports().workers() && !mesh
-                        ? new TunnelFallbackOptions.IkeWorkerAssignment(
-                                IkeWorkerDaemon.of(
-                                        (initiator ? here : there).payload().fabricAddress()),
-                                port)
-                        : null;
-        List<IpAddress> addresses =
-                initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
-        var target =
-                new RemoteTunnelEndpoint(
-                        addresses,
-                        assigned != null && initiator ? assigned.worker().port() : port,
-                        !addresses.isEmpty());
-        var connection =
-                fabric.hasStandby()
-                        ? connection(
-                                        here,
-                                        there,
-                                        target,
-                                        TrafficSelectors.ofCommonFamilies(local, remote))
-                                .withTransit(mesh ? null : wide)
-                        : connection(here, there, target, wide);
-        boolean usesOtherConnector =
-                fabric.hasStandby()
-                        && !isConnector(there)
-                        && there.connectors().stream()
-                                .anyMatch(each -> fabric.connectors().containsKey(each))
-                        && !there.connectors().contains(here.node());
-        var records = List.of(settings.record(), here.grant().record(), there.grant().record());
-        return peer(
-                peering.kind(),
-                here,
-                there,
-                PathType.DIRECT,
-                connection,
-                isConnector(here)
-                        ? routes(here, remote, config.relayDevice())
-                        : relayRoutes(here, all),
-                new PlanReason(peering.rule(), records),
-                new TunnelFallbackOptions(
-                        usesOtherConnector,
-                        null,
-                        fabric.ports().tcp(),
-                        null,
-                        assigned,
-                        false,
-                        List.of(),
-                        null,
-                        List.of()));
+    var there = TunnelEnd.withoutEndpoints(view, node);
+    boolean mesh = isConnector(there);
+    if (!mesh && there.connectors().contains(here.node())) {
+      return Map.of();
     }
-
-    /** Returns the routes through a connector, with an MTU that also fits if it forwards. */
-    private List<Route> relayRoutes(TunnelEnd here, SortedSet<Cidr> all) {
-        return routes(here, all, config.relayDevice()).stream()
-                .map(route ->
-                        !settings.payload().hasStandby()
-                                        || route.keepsMtuWhenForwarded(
-                                                here.payload().fabricAddress())
-                                ? route
-                                : route.withMtu(HostNetworkSettings.OVERLAY_MTU))
-                .toList();
-    }
-
-    /**
-     * Returns the routes with which a connector forwards packets for another connector, or for a
-     * node that reports only other connectors as active.
-     */
-    Map<String, PlannedResource<IpResource>> forwardingRoutes(
-            TunnelEnd here, Subject node, View view) {
-        if (!isConnector(here) || !settings.payload().hasStandby()) {
-            return Map.of();
-        }
-        var there = TunnelEnd.withoutEndpoints(view, node);
-        boolean mesh = isConnector(there);
-        if (!mesh && there.connectors().contains(here.node())) {
-            return Map.of();
-        }
-        var hop =
-                (mesh ? List.of(node) : there.connectors())
-                        .stream()
-                                .filter(each -> view.grant(each) != null)
-                                .map(each -> TunnelEnd.withoutEndpoints(view, each))
-                                .filter(this::isConnector)
-                                .findFirst()
-                                .orElse(null);
-        if (hop == null) {
-            return Map.of();
-        }
-        var outer =
-                new IpResource.Encapsulation(
-                        here.payload().fabricAddress(), hop.payload().fabricAddress());
-        var reason =
-                new PlanReason(
-                        "connector %s delivers the packets".formatted(hop.payload().name()),
-                        List.of());
-        // The other CNI plugin leads to the pods of a cloud agent.
-        var prefixes =
-                !mesh && settings.payload().cloud().usesForeignCni(there.payload())
-                        ? there.address()
-                        : there.prefixes();
-        var routes = new HashMap<String, PlannedResource<IpResource>>();
-        for (var path : routes(here, config.supported(prefixes), config.relayDevice())) {
-            var route =
-                    path.forwarded(
-                            mesh
-                                    ? HostNetworkSettings.CONNECTOR_TABLE
-                                    : HostNetworkSettings.FORWARDING_TABLE,
-                            outer);
-            routes.put(route.key(), new PlannedResource<>(route, reason));
-        }
-        return routes;
-    }
-
-    private boolean isConnector(TunnelEnd end) {
-        return end.payload().isConnector()
-                && settings.payload().connectors().containsKey(end.node());
-    }
-
-    private PeerPlan direct(
-            Peering peering,
-            TunnelEnd here,
-            SortedSet<Cidr> local,
-            TunnelEnd there,
-            SortedSet<Cidr> remote) {
-        var records = new LinkedHashSet<>(peering.records());
-        boolean community = peering.kind() == PeeringReason.COMMUNITY;
-        if (!community) {
-            records.addAll(List.of(here.grant().record(), there.grant().record()));
-        }
-        var routes = routes(here, remote, config.directDevice());
-        var endToEnd = community ? endToEnd(peering, here, there) : null;
-        var edgeRelayRoutes =
-                community ? routes(here, there.address(), config.directDevice()) : List.<Route>of();
-        var plain = DirectPath.between(here, there);
-        var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
-        if (path == null) {
-            var reason =
-                    new PlanReason(
-                            peering.rule() + "; relayed because no direct path is known",
-                            List.copyOf(records));
-            return peer(
-                    peering.kind(),
-                    here,
-                    there,
-                    PathType.RELAY,
-                    null,
-                    List.of(),
-                    reason,
-                    TunnelFallbackOptions.relayed(edgeRelayRoutes, endToEnd));
-        }
-        boolean initiator = path.initiator().equals(here.node());
-        var target =
-                initiator
-                        ? new RemoteTunnelEndpoint(path.addresses(), path.port(), true)
-                        : new RemoteTunnelEndpoint(List.of(), Connection.IKE_PORT, false);
-        var transit = community && plain != null ? transitSelectors(here, there) : null;
-        var punch =
-                plain != null
-                        ? null
-                        : DirectPath.NodePublicEndpoint.of(here)
-                                .holePunchTo(DirectPath.NodePublicEndpoint.of(there));
-        records.addAll(path.reason().records());
-        return peer(
-                peering.kind(),
-                here,
-                there,
-                path.via(),
-                connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
-                        .withTransit(transit),
-                routes,
-                new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
-                new TunnelFallbackOptions(
-                        false,
-                        punch,
-                        0,
-                        null,
-                        null,
-                        transit != null && there.payload().isRelay(),
-                        edgeRelayRoutes,
-                        endToEnd,
-                        List.of()));
-    }
-
-    /**
-     * Returns the traffic selectors with which a relay edge forwards packets between fabric
-     * addresses. Returns null unless exactly one of the two edges is a relay.
-     */
-    private @Nullable TrafficSelectors transitSelectors(TunnelEnd here, TunnelEnd there) {
-        if (here.payload().isRelay() == there.payload().isRelay()) {
-            return null;
-        }
-        var fabric = new TreeSet<>(List.of(settings.payload().fabricCidr()));
-        return here.payload().isRelay()
-                ? new TrafficSelectors(fabric, there.address())
-                : new TrafficSelectors(here.address(), fabric);
-    }
-
-    /**
-     * Plans the tunnel that hides the pod traffic of two edges from relays, or returns null if they
-     * can have none.
-     */
-    private @Nullable PeerPlan endToEnd(Peering peering, TunnelEnd here, TunnelEnd there) {
-        var pods =
-                TrafficSelectors.ofCommonFamilies(
-                        here.payload().podCidrs(), there.payload().podCidrs());
-        if (!here.payload().isEdge() || !there.payload().isEdge() || pods.local().isEmpty()) {
-            return null;
-        }
-        var address = there.payload().fabricAddress();
-        var target =
-                new RemoteTunnelEndpoint(
-                        List.of(address),
-                        HostNetworkSettings.END_TO_END_PORT,
-                        here.node().compareTo(there.node()) < 0);
-        // Connectors forward for each other routinely if there are many, and cannot fragment IPv6.
-        int outerMtu =
-                settings.payload().connectors().size()
-                                > (address.isV6() ? 1 : ConnectorRanker.PER_EDGE)
-                        ? HostNetworkSettings.OVERLAY_MTU
-                        : HostNetworkSettings.TUNNEL_MTU;
-        return peer(
-                PeeringReason.END_TO_END,
-                here,
-                there,
-                PathType.RELAY,
-                connection(here, there, target, pods)
-                        .withAddresses(here.payload().fabricAddress(), target.addresses()),
-                routes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE).stream()
-                        .map(route -> route.withRoomForEsp(outerMtu, address))
-                        .toList(),
-                new PlanReason(peering.rule(), peering.records()),
-                TunnelFallbackOptions.NONE);
-    }
-
-    /** The remote addresses and port of a tunnel. The address list is empty on the responder. */
-    private record RemoteTunnelEndpoint(List<IpAddress> addresses, int port, boolean initiator) {}
-
-    private Connection connection(
-            TunnelEnd here,
-            TunnelEnd there,
-            RemoteTunnelEndpoint target,
-            TrafficSelectors selectors) {
-        return new Connection(
-                        here.payload().name(),
-                        here.payload().ikeKey(),
-                        there.payload().name(),
-                        there.payload().ikeKey(),
-                        target.addresses(),
-                        target.port(),
-                        target.initiator(),
-                        selectors.local(),
-                        selectors.remote())
-                .requiringPostQuantum(settings.payload().requirePostQuantum());
-    }
-
-    private PeerPlan peer(
-            PeeringReason kind,
-            TunnelEnd here,
-            TunnelEnd there,
-            PathType via,
-            @Nullable Connection connection,
-            List<Route> routes,
-            PlanReason reason,
-            TunnelFallbackOptions alternates) {
-        return new PeerPlan(
-                there.node(),
-                there.payload().name(),
-                kind,
-                there.payload().fabricAddress(),
-                kind == PeeringReason.BACKBONE || here.payload().isIsolatedFrom(there.payload())
-                        ? List.of()
-                        : settings.payload().cloud().probeAddresses(there.payload()),
-                via,
-                connection,
-                routes,
-                reason,
-                alternates);
-    }
-
-    private List<Route> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
-        var routes = new ArrayList<Route>();
-        for (var cidr : remote) {
-            var source = source(here, cidr);
-            if (source.hasFamilyOf(cidr)) {
-                routes.add(Route.path(cidr, device, source));
-            }
-        }
-        return routes;
-    }
-
-    /**
-     * Returns the source address for a route. Routes to pods use a local pod gateway address, so
-     * that the host itself can reach those pods. A connector without pods of that IP family uses
-     * its address in the cluster CIDR. All other routes use the fabric address.
-     */
-    private IpAddress source(TunnelEnd here, Cidr remote) {
-        var fabric = settings.payload().fabricCidr();
-        if (fabric.contains(remote.gateway()) || fabric.equals(remote)) {
-            return here.payload().fabricAddress();
-        }
-        var clusters =
-                settings.payload().clusterCidrs().stream()
-                        .filter(_ -> here.payload().isConnector())
-                        .filter(cluster -> cluster.contains(remote))
-                        .map(Cidr::base);
-        return Stream.concat(here.payload().podCidrs().stream().map(Cidr::gateway), clusters)
-                .filter(remote::hasFamilyOf)
+    var hop =
+        (mesh ? List.of(node) : there.connectors())
+            .stream()
+                .filter(each -> view.grant(each) != null)
+                .map(each -> TunnelEnd.withoutEndpoints(view, each))
+                .filter(this::isConnector)
                 .findFirst()
-                .orElse(here.payload().fabricAddress());
+                .orElse(null);
+    if (hop == null) {
+      return Map.of();
     }
+    var outer =
+        new IpResource.Encapsulation(here.payload().fabricAddress(), hop.payload().fabricAddress());
+    var reason =
+        new PlanReason(
+            "connector %s delivers the packets".formatted(hop.payload().name()), List.of());
+    // The other CNI plugin leads to the pods of a cloud agent.
+    var prefixes =
+        !mesh && settings.payload().cloud().usesForeignCni(there.payload())
+            ? there.address()
+            : there.prefixes();
+    var routes = new HashMap<String, PlannedResource<IpResource>>();
+    for (var path : routes(here, config.supported(prefixes), config.relayDevice())) {
+      var route =
+          path.forwarded(
+              mesh ? HostNetworkSettings.CONNECTOR_TABLE : HostNetworkSettings.FORWARDING_TABLE,
+              outer);
+      routes.put(route.key(), new PlannedResource<>(route, reason));
+    }
+    return routes;
+  }
+
+  private boolean isConnector(TunnelEnd end) {
+    return end.payload().isConnector() && settings.payload().connectors().containsKey(end.node());
+  }
+
+  private PeerPlan direct(
+      Peering peering,
+      TunnelEnd here,
+      SortedSet<Cidr> local,
+      TunnelEnd there,
+      SortedSet<Cidr> remote) {
+    var records = new LinkedHashSet<>(peering.records());
+    boolean community = peering.kind() == PeeringReason.COMMUNITY;
+    if (!community) {
+      records.addAll(List.of(here.grant().record(), there.grant().record()));
+    }
+    var routes = routes(here, remote, config.directDevice());
+    var endToEnd = community ? endToEnd(peering, here, there) : null;
+    var edgeRelayRoutes =
+        community ? routes(here, there.address(), config.directDevice()) : List.<Route>of();
+    var plain = DirectPath.between(here, there);
+    var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
+    if (path == null) {
+      var reason =
+          new PlanReason(
+              peering.rule() + "; relayed because no direct path is known", List.copyOf(records));
+      return peer(
+          peering.kind(),
+          here,
+          there,
+          PathType.RELAY,
+          null,
+          List.of(),
+          reason,
+          TunnelFallbackOptions.relayed(edgeRelayRoutes, endToEnd));
+    }
+    boolean initiator = path.initiator().equals(here.node());
+    var target =
+        initiator
+            ? new RemoteTunnelEndpoint(path.addresses(), path.port(), true)
+            : new RemoteTunnelEndpoint(List.of(), Connection.IKE_PORT, false);
+    var transit = community && plain != null ? transitSelectors(here, there) : null;
+    var punch =
+        plain != null
+            ? null
+            : DirectPath.NodePublicEndpoint.of(here)
+                .holePunchTo(DirectPath.NodePublicEndpoint.of(there));
+    records.addAll(path.reason().records());
+    return peer(
+        peering.kind(),
+        here,
+        there,
+        path.via(),
+        connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
+            .withTransit(transit),
+        routes,
+        new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
+        new TunnelFallbackOptions(
+            false,
+            punch,
+            0,
+            null,
+            null,
+            transit != null && there.payload().isRelay(),
+            edgeRelayRoutes,
+            endToEnd,
+            List.of()));
+  }
+
+  /**
+   * Returns the traffic selectors with which a relay edge forwards packets between fabric
+   * addresses. Returns null unless exactly one of the two edges is a relay.
+   */
+  private @Nullable TrafficSelectors transitSelectors(TunnelEnd here, TunnelEnd there) {
+    if (here.payload().isRelay() == there.payload().isRelay()) {
+      return null;
+    }
+    var fabric = new TreeSet<>(List.of(settings.payload().fabricCidr()));
+    return here.payload().isRelay()
+        ? new TrafficSelectors(fabric, there.address())
+        : new TrafficSelectors(here.address(), fabric);
+  }
+
+  /**
+   * Plans the tunnel that hides the pod traffic of two edges from relays, or returns null if they
+   * can have none.
+   */
+  private @Nullable PeerPlan endToEnd(Peering peering, TunnelEnd here, TunnelEnd there) {
+    var pods =
+        TrafficSelectors.ofCommonFamilies(here.payload().podCidrs(), there.payload().podCidrs());
+    if (!here.payload().isEdge() || !there.payload().isEdge() || pods.local().isEmpty()) {
+      return null;
+    }
+    var address = there.payload().fabricAddress();
+    var target =
+        new RemoteTunnelEndpoint(
+            List.of(address),
+            HostNetworkSettings.END_TO_END_PORT,
+            here.node().compareTo(there.node()) < 0);
+    // Connectors forward for each other routinely if there are many, and cannot fragment IPv6.
+    int outerMtu =
+        settings.payload().connectors().size() > (address.isV6() ? 1 : ConnectorRanker.PER_EDGE)
+            ? HostNetworkSettings.OVERLAY_MTU
+            : HostNetworkSettings.TUNNEL_MTU;
+    return peer(
+        PeeringReason.END_TO_END,
+        here,
+        there,
+        PathType.RELAY,
+        connection(here, there, target, pods)
+            .withAddresses(here.payload().fabricAddress(), target.addresses()),
+        routes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE).stream()
+            .map(route -> route.withRoomForEsp(outerMtu, address))
+            .toList(),
+        new PlanReason(peering.rule(), peering.records()),
+        TunnelFallbackOptions.NONE);
+  }
+
+  /** The remote addresses and port of a tunnel. The address list is empty on the responder. */
+  private record RemoteTunnelEndpoint(List<IpAddress> addresses, int port, boolean initiator) {}
+
+  private Connection connection(
+      TunnelEnd here, TunnelEnd there, RemoteTunnelEndpoint target, TrafficSelectors selectors) {
+    return new Connection(
+            here.payload().name(),
+            here.payload().ikeKey(),
+            there.payload().name(),
+            there.payload().ikeKey(),
+            target.addresses(),
+            target.port(),
+            target.initiator(),
+            selectors.local(),
+            selectors.remote())
+        .requiringPostQuantum(settings.payload().requirePostQuantum());
+  }
+
+  private PeerPlan peer(
+      PeeringReason kind,
+      TunnelEnd here,
+      TunnelEnd there,
+      PathType via,
+      @Nullable Connection connection,
+      List<Route> routes,
+      PlanReason reason,
+      TunnelFallbackOptions alternates) {
+    return new PeerPlan(
+        there.node(),
+        there.payload().name(),
+        kind,
+        there.payload().fabricAddress(),
+        kind == PeeringReason.BACKBONE || here.payload().isIsolatedFrom(there.payload())
+            ? List.of()
+            : settings.payload().cloud().probeAddresses(there.payload()),
+        via,
+        connection,
+        routes,
+        reason,
+        alternates);
+  }
+
+  private List<Route> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
+    var routes = new ArrayList<Route>();
+    for (var cidr : remote) {
+      var source = source(here, cidr);
+      if (source.hasFamilyOf(cidr)) {
+        routes.add(Route.path(cidr, device, source));
+      }
+    }
+    return routes;
+  }
+
+  /**
+   * Returns the source address for a route. Routes to pods use a local pod gateway address, so that
+   * the host itself can reach those pods. A connector without pods of that IP family uses its
+   * address in the cluster CIDR. All other routes use the fabric address.
+   */
+  private IpAddress source(TunnelEnd here, Cidr remote) {
+    var fabric = settings.payload().fabricCidr();
+    if (fabric.contains(remote.gateway()) || fabric.equals(remote)) {
+      return here.payload().fabricAddress();
+    }
+    var clusters =
+        settings.payload().clusterCidrs().stream()
+            .filter(_ -> here.payload().isConnector())
+            .filter(cluster -> cluster.contains(remote))
+            .map(Cidr::base);
+    return Stream.concat(here.payload().podCidrs().stream().map(Cidr::gateway), clusters)
+        .filter(remote::hasFamilyOf)
+        .findFirst()
+        .orElse(here.payload().fabricAddress());
+  }
 }

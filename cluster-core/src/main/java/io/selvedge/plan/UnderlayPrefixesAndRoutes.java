@@ -28,138 +28,135 @@ import org.jspecify.annotations.Nullable;
  * @param routers the next hop of each non-default route, such as the routes of another CNI plugin
  */
 public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> routers) {
-    public static final UnderlayPrefixesAndRoutes UNKNOWN =
-            new UnderlayPrefixesAndRoutes(new TreeSet<>(), new TreeMap<>());
+  public static final UnderlayPrefixesAndRoutes UNKNOWN =
+      new UnderlayPrefixesAndRoutes(new TreeSet<>(), new TreeMap<>());
 
-    public UnderlayPrefixesAndRoutes {
-        prefixes = Immutable.sortedSet(prefixes);
-        routers = Immutable.sortedMap(routers);
+  public UnderlayPrefixesAndRoutes {
+    prefixes = Immutable.sortedSet(prefixes);
+    routers = Immutable.sortedMap(routers);
+  }
+
+  /** The next hop of a route on the host. */
+  public record Router(IpAddress address, String device) {}
+
+  /**
+   * Returns the plan of a cloud agent with its edge routes resolved. Each edge prefix is routed to
+   * the next hop that the host uses to reach a connector's pods.
+   *
+   * @param unresponsive the connector addresses that have stopped answering probes and must not be
+   *     used
+   */
+  public Plan withEdgeRoutes(Plan plan, Set<IpAddress> unresponsive) {
+    var cloud = plan.cloud();
+    if (cloud.connectorAddresses().isEmpty()) {
+      return plan;
     }
-
-    /** The next hop of a route on the host. */
-    public record Router(IpAddress address, String device) {}
-
-    /**
-     * Returns the plan of a cloud agent with its edge routes resolved. Each edge prefix is routed
-     * to the next hop that the host uses to reach a connector's pods.
-     *
-     * @param unresponsive the connector addresses that have stopped answering probes and must not
-     *     be used
-     */
-    public Plan withEdgeRoutes(Plan plan, Set<IpAddress> unresponsive) {
-        var cloud = plan.cloud();
-        if (cloud.connectorAddresses().isEmpty()) {
-            return plan;
-        }
-        var ip = new TreeMap<String, @Nullable PlannedResource<IpResource>>();
-        var hops = new HashMap<IpAddress, IpResource.NextHop>();
-        for (var connector : cloud.connectorAddresses()) {
-            var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
-            if (hop != null) {
-                hops.put(connector, hop);
-            }
-        }
-        var connectorsByPrefix = new TreeMap<>(cloud.connectorsByPrefix());
-        connectorsByPrefix.putAll(cloud.connectorsByRemotePrefix());
-        connectorsByPrefix.forEach((to, connectors) ->
-                connectors.stream()
-                        .filter(connector ->
-                                connector.hasFamilyOf(to) && hops.containsKey(connector))
-                        .findFirst()
-                        .ifPresent(connector -> {
-                            var route = Route.edge(to, hops.get(connector));
-                            var reason =
-                                    new PlanReason(
-                                            "follows the cloud's route to the connector address "
-                                                    + connector,
-                                            List.of());
-                            ip.put(Route.edge(to, null).key(), null);
-                            ip.put(route.key(), new PlannedResource<>(route, reason));
-                        }));
-
-        return plan.with(plan.ip().withAll(ip), plan.filter(), cloud);
+    var ip = new TreeMap<String, @Nullable PlannedResource<IpResource>>();
+    var hops = new HashMap<IpAddress, IpResource.NextHop>();
+    for (var connector : cloud.connectorAddresses()) {
+      var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
+      if (hop != null) {
+        hops.put(connector, hop);
+      }
     }
+    var connectorsByPrefix = new TreeMap<>(cloud.connectorsByPrefix());
+    connectorsByPrefix.putAll(cloud.connectorsByRemotePrefix());
+    connectorsByPrefix.forEach((to, connectors) ->
+        connectors.stream()
+            .filter(connector -> connector.hasFamilyOf(to) && hops.containsKey(connector))
+            .findFirst()
+            .ifPresent(connector -> {
+              var route = Route.edge(to, hops.get(connector));
+              var reason =
+                  new PlanReason(
+                      "follows the cloud's route to the connector address " + connector, List.of());
+              ip.put(Route.edge(to, null).key(), null);
+              ip.put(route.key(), new PlannedResource<>(route, reason));
+            }));
 
-    private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
-        var source = gateways.stream().filter(to::hasFamilyOf).findFirst();
-        for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
-            var router = routers.get(Cidr.of(to, length));
-            if (router != null) {
-                return new IpResource.NextHop(router.address(), router.device(), source.get());
-            }
-        }
-        return null;
-    }
+    return plan.with(plan.ip().withAll(ip), plan.filter(), cloud);
+  }
 
-    /** Returns whether the address is in a local prefix or is reached by a non-default route. */
-    boolean hasSpecificRoute(IpAddress address) {
-        return Stream.concat(prefixes.stream(), routers.keySet().stream())
-                .anyMatch(prefix -> prefix.contains(address));
+  private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
+    var source = gateways.stream().filter(to::hasFamilyOf).findFirst();
+    for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
+      var router = routers.get(Cidr.of(to, length));
+      if (router != null) {
+        return new IpResource.NextHop(router.address(), router.device(), source.get());
+      }
     }
+    return null;
+  }
 
-    /**
-     * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped
-     * to that prefix.
-     */
-    public SortedMap<Cidr, Cidr> overlaps(View view) {
-        var overlaps = new TreeMap<Cidr, Cidr>();
-        var settings = view.fabricSettings();
-        if (settings != null) {
-            var fabric = new ArrayList<>(settings.clusterCidrs());
-            fabric.addAll(settings.serviceCidrs());
-            fabric.add(settings.fabricCidr());
-            if (view.clusterSet().failsClosed()) {
-                fabric.addAll(view.clusterSet().remoteCidrs());
-                fabric.add(ClusterSetAdmission.CONTROL_RANGE);
-            }
-            for (var prefix : prefixes) {
-                fabric.stream()
-                        .filter(prefix::overlaps)
-                        .findFirst()
-                        .ifPresent(other -> overlaps.put(prefix, other));
-            }
-        }
-        return overlaps;
-    }
+  /** Returns whether the address is in a local prefix or is reached by a non-default route. */
+  boolean hasSpecificRoute(IpAddress address) {
+    return Stream.concat(prefixes.stream(), routers.keySet().stream())
+        .anyMatch(prefix -> prefix.contains(address));
+  }
 
-    /**
-     * Returns the plan with exceptions that keep the host's own network reachable where it overlaps
-     * the fabric. Returns the same plan if nothing overlaps.
-     */
-    public Plan withOverlapExceptions(Plan plan, View view) {
-        var overlaps = overlaps(view);
-        if (overlaps.isEmpty()) {
-            return plan;
-        }
-        var ip = new TreeMap<String, PlannedResource<IpResource>>();
-        var filter = new TreeMap<String, PlannedResource<FilterResource>>();
-        var senders = new ArrayList<>(List.of("lo"));
-        plan.resources(IpResource.PodBridge.class).forEach(each -> senders.add(each.name()));
-        overlaps.forEach((prefix, other) -> {
-            var reason = new PlanReason("the host's own network overlaps " + other, List.of());
-            senders.forEach(device -> {
-                var rule = Rule.toMain(prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
-                ip.put(rule.key(), new PlannedResource<>(rule, reason));
-            });
-            var host = new FilterResource.OverlappingUnderlayPrefix(prefix);
-            filter.put(host.key(), new PlannedResource<>(host, reason));
-            if (!view.usesAddressesIn(prefix) && !hasRemotePeers(prefix, plan, view)) {
-                var lan = new FilterResource.UnallocatedLanOverlap(prefix);
-                filter.put(lan.key(), new PlannedResource<>(lan, reason));
-            }
-        });
-        return plan.with(plan.ip().withAll(ip), plan.filter().withAll(filter), plan.cloud());
+  /**
+   * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped to
+   * that prefix.
+   */
+  public SortedMap<Cidr, Cidr> overlaps(View view) {
+    var overlaps = new TreeMap<Cidr, Cidr>();
+    var settings = view.fabricSettings();
+    if (settings != null) {
+      var fabric = new ArrayList<>(settings.clusterCidrs());
+      fabric.addAll(settings.serviceCidrs());
+      fabric.add(settings.fabricCidr());
+      if (view.clusterSet().failsClosed()) {
+        fabric.addAll(view.clusterSet().remoteCidrs());
+        fabric.add(ClusterSetAdmission.CONTROL_RANGE);
+      }
+      for (var prefix : prefixes) {
+        fabric.stream()
+            .filter(prefix::overlaps)
+            .findFirst()
+            .ifPresent(other -> overlaps.put(prefix, other));
+      }
     }
+    return overlaps;
+  }
 
-    /** Returns whether this node passes traffic to pods of another cluster within the prefix. */
-    private static boolean hasRemotePeers(Cidr prefix, Plan plan, View view) {
-        var remote = view.clusterSet().remoteCidrs().stream().filter(prefix::overlaps).toList();
-        return !remote.isEmpty()
-                && Stream.concat(
-                                plan.resources(FilterResource.AllowedCidrPair.class).stream()
-                                        .map(FilterResource.AllowedCidrPair::destination),
-                                plan.resources(FilterResource.CommunityCidr.class).stream()
-                                        .map(FilterResource.CommunityCidr::cidr))
-                        .anyMatch(to -> to.overlaps(prefix) && to.overlapsAny(remote));
+  /**
+   * Returns the plan with exceptions that keep the host's own network reachable where it overlaps
+   * the fabric. Returns the same plan if nothing overlaps.
+   */
+  public Plan withOverlapExceptions(Plan plan, View view) {
+    var overlaps = overlaps(view);
+    if (overlaps.isEmpty()) {
+      return plan;
     }
+    var ip = new TreeMap<String, PlannedResource<IpResource>>();
+    var filter = new TreeMap<String, PlannedResource<FilterResource>>();
+    var senders = new ArrayList<>(List.of("lo"));
+    plan.resources(IpResource.PodBridge.class).forEach(each -> senders.add(each.name()));
+    overlaps.forEach((prefix, other) -> {
+      var reason = new PlanReason("the host's own network overlaps " + other, List.of());
+      senders.forEach(device -> {
+        var rule = Rule.toMain(prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
+        ip.put(rule.key(), new PlannedResource<>(rule, reason));
+      });
+      var host = new FilterResource.OverlappingUnderlayPrefix(prefix);
+      filter.put(host.key(), new PlannedResource<>(host, reason));
+      if (!view.usesAddressesIn(prefix) && !hasRemotePeers(prefix, plan, view)) {
+        var lan = new FilterResource.UnallocatedLanOverlap(prefix);
+        filter.put(lan.key(), new PlannedResource<>(lan, reason));
+      }
+    });
+    return plan.with(plan.ip().withAll(ip), plan.filter().withAll(filter), plan.cloud());
+  }
+
+  /** Returns whether this node passes traffic to pods of another cluster within the prefix. */
+  private static boolean hasRemotePeers(Cidr prefix, Plan plan, View view) {
+    var remote = view.clusterSet().remoteCidrs().stream().filter(prefix::overlaps).toList();
+    return !remote.isEmpty()
+        && Stream.concat(
+                plan.resources(FilterResource.AllowedCidrPair.class).stream()
+                    .map(FilterResource.AllowedCidrPair::destination),
+                plan.resources(FilterResource.CommunityCidr.class).stream()
+                    .map(FilterResource.CommunityCidr::cidr))
+            .anyMatch(to -> to.overlaps(prefix) && to.overlapsAny(remote));
+  }
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param router the next hop; null on a point-to-point link
  */
 public record Uplink(String device, IpAddress address, @Nullable IpAddress router) {
-    /** Returns the route's next hop, device and source address in the syntax of ip-route(8). */
-    public String ipRouteArgs() {
-        return (router == null ? "" : "via " + router + " ") + "dev " + device + " src " + address;
-    }
+  /** Returns the route's next hop, device and source address in the syntax of ip-route(8). */
+  public String ipRouteArgs() {
+    return (router == null ? "" : "via " + router + " ") + "dev " + device + " src " + address;
+  }
 }

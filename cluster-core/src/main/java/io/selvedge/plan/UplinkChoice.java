@@ -32,189 +32,174 @@ import org.jspecify.annotations.Nullable;
  *     removed even if there is no replacement
  */
 public record UplinkChoice(
-        List<Uplink> selected,
-        List<Uplink> managed,
-        @Nullable Nat64 nat64,
-        boolean exhausted,
-        List<IpAddress> barred) {
-    /** The choice that selects no uplink, so that tunnels follow the host's routes. */
-    public static final UplinkChoice HOST_ROUTES =
-            new UplinkChoice(List.of(), List.of(), null, false, List.of());
+    List<Uplink> selected,
+    List<Uplink> managed,
+    @Nullable Nat64 nat64,
+    boolean exhausted,
+    List<IpAddress> barred) {
+  /** The choice that selects no uplink, so that tunnels follow the host's routes. */
+  public static final UplinkChoice HOST_ROUTES =
+      new UplinkChoice(List.of(), List.of(), null, false, List.of());
 
-    /**
-     * The priority of the first uplink routing rule, just before the main table's rule. The
-     * non-default routes of the main table still take precedence.
-     */
-    private static final int PRIORITY = 32_000;
+  /**
+   * The priority of the first uplink routing rule, just before the main table's rule. The
+   * non-default routes of the main table still take precedence.
+   */
+  private static final int PRIORITY = 32_000;
 
-    public UplinkChoice {
-        selected = List.copyOf(selected);
-        managed = List.copyOf(managed);
-        barred = List.copyOf(barred);
+  public UplinkChoice {
+    selected = List.copyOf(selected);
+    managed = List.copyOf(managed);
+    barred = List.copyOf(barred);
+  }
+
+  /**
+   * Returns the first of a peer's addresses that is reachable through the uplink, translated by
+   * NAT64 if necessary, or null if there is none.
+   */
+  public static @Nullable IpAddress reachableAddress(
+      List<IpAddress> addresses, Uplink uplink, @Nullable Nat64 nat64) {
+    boolean v6 = uplink.address().isV6();
+    return Stream.concat(
+            addresses.stream().filter(each -> each.isV6() == v6),
+            addresses.stream()
+                .filter(_ -> v6)
+                .flatMap(each -> Stream.ofNullable(nat64).map(all -> all.embed(each))))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the
+   * host's routes already give that result.
+   */
+  public Plan applyTo(Plan plan, UnderlayPrefixesAndRoutes host) {
+    if (selected.isEmpty() && managed.isEmpty() && !exhausted) {
+      return plan;
     }
-
-    /**
-     * Returns the first of a peer's addresses that is reachable through the uplink, translated by
-     * NAT64 if necessary, or null if there is none.
-     */
-    public static @Nullable IpAddress reachableAddress(
-            List<IpAddress> addresses, Uplink uplink, @Nullable Nat64 nat64) {
-        boolean v6 = uplink.address().isV6();
-        return Stream.concat(
-                        addresses.stream().filter(each -> each.isV6() == v6),
-                        addresses.stream()
-                                .filter(_ -> v6)
-                                .flatMap(each ->
-                                        Stream.ofNullable(nat64).map(all -> all.embed(each))))
-                .findFirst()
-                .orElse(null);
+    var moved =
+        plan.withRemoteEdgesAsPeers().peers().values().stream()
+            .filter(peer -> usesDefaultRoute(peer, host))
+            .filter(peer ->
+                exhausted
+                    || !managed.isEmpty()
+                    || !Objects.equals(peer.connection(), connectionOnUplink(peer)))
+            .toList();
+    if (moved.isEmpty() && managed.isEmpty()) {
+      return plan;
     }
-
-    /**
-     * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the
-     * host's routes already give that result.
-     */
-    public Plan applyTo(Plan plan, UnderlayPrefixesAndRoutes host) {
-        if (selected.isEmpty() && managed.isEmpty() && !exhausted) {
-            return plan;
+    // These maps collect the changes to the plan, with null for a removal.
+    var ip = new TreeMap<String, PlannedResource<IpResource>>();
+    var peers = new TreeMap<Subject, @Nullable PeerPlan>();
+    var relay = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+    var direct = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+    var edges = new TreeMap<Subject, @Nullable PeerPlan>();
+    var relayedEdges = new TreeMap<>(plan.clusterPaths().relayedEdges());
+    for (var peer : moved) {
+      var planned = peer.isRemoteEdge() ? edges : peers;
+      boolean isRelay = peer.daemon() == PeerPlan.IkeDaemon.RELAY;
+      var daemon = isRelay ? relay : direct;
+      var key = peer.connection() == null ? null : peer.connection().key();
+      var previous = (isRelay ? plan.relay() : plan.direct()).get(key);
+      if (key != null) {
+        daemon.put(key, null);
+      }
+      var connection = connectionOnUplink(peer);
+      // Drop the tunnel if no selected uplink reaches the peer. It would otherwise follow the
+      // host's routes, possibly through an uplink whose data budget is exhausted.
+      if (exhausted
+          || (!barred.isEmpty() && connection != null && connection.localAddress() == null)) {
+        planned.put(
+            peer.peer(),
+            exhausted || peer.alternates().endToEnd() == null ? null : peer.onlyRelayed());
+        if (peer.isRemoteEdge()) {
+          relayedEdges.put(peer.peer(), "no uplink with a remaining data budget reaches it");
         }
-        var moved =
-                plan.withRemoteEdgesAsPeers().peers().values().stream()
-                        .filter(peer -> usesDefaultRoute(peer, host))
-                        .filter(peer ->
-                                exhausted
-                                        || !managed.isEmpty()
-                                        || !Objects.equals(
-                                                peer.connection(), connectionOnUplink(peer)))
-                        .toList();
-        if (moved.isEmpty() && managed.isEmpty()) {
-            return plan;
-        }
-        // These maps collect the changes to the plan, with null for a removal.
-        var ip = new TreeMap<String, PlannedResource<IpResource>>();
-        var peers = new TreeMap<Subject, @Nullable PeerPlan>();
-        var relay = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
-        var direct = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
-        var edges = new TreeMap<Subject, @Nullable PeerPlan>();
-        var relayedEdges = new TreeMap<>(plan.clusterPaths().relayedEdges());
-        for (var peer : moved) {
-            var planned = peer.isRemoteEdge() ? edges : peers;
-            boolean isRelay = peer.daemon() == PeerPlan.IkeDaemon.RELAY;
-            var daemon = isRelay ? relay : direct;
-            var key = peer.connection() == null ? null : peer.connection().key();
-            var previous = (isRelay ? plan.relay() : plan.direct()).get(key);
-            if (key != null) {
-                daemon.put(key, null);
-            }
-            var connection = connectionOnUplink(peer);
-            // Drop the tunnel if no selected uplink reaches the peer. It would otherwise follow the
-            // host's routes, possibly through an uplink whose data budget is exhausted.
-            if (exhausted
-                    || (!barred.isEmpty()
-                            && connection != null
-                            && connection.localAddress() == null)) {
-                planned.put(
-                        peer.peer(),
-                        exhausted || peer.alternates().endToEnd() == null
-                                ? null
-                                : peer.onlyRelayed());
-                if (peer.isRemoteEdge()) {
-                    relayedEdges.put(
-                            peer.peer(), "no uplink with a remaining data budget reaches it");
-                }
-            } else if (previous != null && connection != null) {
-                daemon.put(connection.key(), new PlannedResource<>(connection, previous.reason()));
-                planned.put(
-                        peer.peer(), peer.with(connection, peer.alternates().withBarred(barred)));
-                addPeerRoutes(peer, connection, ip);
-            }
-        }
-        rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
-        return plan.withTunnels(
-                plan.ip().withAll(ip),
-                plan.relay().withAll(relay),
-                plan.direct().withAll(direct),
-                plan.peers().withAll(peers),
-                plan.clusterPaths()
-                        .withEdges(
-                                PersistentSortedMap.copyOf(plan.clusterPaths().edges())
-                                        .withAll(edges),
-                                relayedEdges));
+      } else if (previous != null && connection != null) {
+        daemon.put(connection.key(), new PlannedResource<>(connection, previous.reason()));
+        planned.put(peer.peer(), peer.with(connection, peer.alternates().withBarred(barred)));
+        addPeerRoutes(peer, connection, ip);
+      }
     }
+    rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
+    return plan.withTunnels(
+        plan.ip().withAll(ip),
+        plan.relay().withAll(relay),
+        plan.direct().withAll(direct),
+        plan.peers().withAll(peers),
+        plan.clusterPaths()
+            .withEdges(
+                PersistentSortedMap.copyOf(plan.clusterPaths().edges()).withAll(edges),
+                relayedEdges));
+  }
 
-    /**
-     * Returns whether traffic to the peer uses a default route, as far as the local node can
-     * determine.
-     */
-    public static boolean usesDefaultRoute(PeerPlan peer, UnderlayPrefixesAndRoutes host) {
-        var connection = peer.overUdp();
-        return peer.via() != PeerPlan.PathType.LAN
-                && (connection == null
-                        || connection.remoteAddresses().stream()
-                                .limit(1)
-                                .noneMatch(host::hasSpecificRoute));
-    }
+  /**
+   * Returns whether traffic to the peer uses a default route, as far as the local node can
+   * determine.
+   */
+  public static boolean usesDefaultRoute(PeerPlan peer, UnderlayPrefixesAndRoutes host) {
+    var connection = peer.overUdp();
+    return peer.via() != PeerPlan.PathType.LAN
+        && (connection == null
+            || connection.remoteAddresses().stream().limit(1).noneMatch(host::hasSpecificRoute));
+  }
 
-    private @Nullable Connection connectionOnUplink(PeerPlan peer) {
-        var connection = peer.connection();
-        if (connection == null) {
-            return null;
-        }
-        if (!connection.initiator() && !barred.isEmpty() && !selected.isEmpty()) {
-            return connection.withAddresses(
-                    selected.getFirst().address(), connection.remoteAddresses());
-        }
-        for (var uplink : selected) {
-            var first = reachableAddress(connection.remoteAddresses(), uplink, nat64);
-            if (first != null) {
-                var all = new LinkedHashSet<>(List.of(first));
-                all.addAll(connection.remoteAddresses());
-                return connection.withAddresses(
-                        managed.isEmpty() ? null : uplink.address(), List.copyOf(all));
-            }
-        }
-        return connection;
+  private @Nullable Connection connectionOnUplink(PeerPlan peer) {
+    var connection = peer.connection();
+    if (connection == null) {
+      return null;
     }
+    if (!connection.initiator() && !barred.isEmpty() && !selected.isEmpty()) {
+      return connection.withAddresses(selected.getFirst().address(), connection.remoteAddresses());
+    }
+    for (var uplink : selected) {
+      var first = reachableAddress(connection.remoteAddresses(), uplink, nat64);
+      if (first != null) {
+        var all = new LinkedHashSet<>(List.of(first));
+        all.addAll(connection.remoteAddresses());
+        return connection.withAddresses(
+            managed.isEmpty() ? null : uplink.address(), List.copyOf(all));
+      }
+    }
+    return connection;
+  }
 
-    /**
-     * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole
-     * punching and TCP fallback do not bind to a source address, so they need these routes.
-     */
-    private void addPeerRoutes(
-            PeerPlan peer, Connection connection, Map<String, PlannedResource<IpResource>> ip) {
-        var punch = peer.alternates().punch();
-        Stream.concat(
-                        connection.remoteAddresses().stream(),
-                        Stream.ofNullable(punch).map(mappings -> mappings.remote().address()))
-                .forEach(to ->
-                        selected.stream()
-                                .filter(managed::contains)
-                                .filter(uplink -> uplink.address().hasFamilyOf(to))
-                                .forEach(uplink ->
-                                        put(
-                                                Route.uplink(
-                                                        to.asCidr(),
-                                                        HostNetworkSettings.UPLINK_TABLE,
-                                                        uplink),
-                                                "tunnels use the uplink " + uplink.device(),
-                                                ip)));
-    }
+  /**
+   * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole
+   * punching and TCP fallback do not bind to a source address, so they need these routes.
+   */
+  private void addPeerRoutes(
+      PeerPlan peer, Connection connection, Map<String, PlannedResource<IpResource>> ip) {
+    var punch = peer.alternates().punch();
+    Stream.concat(
+            connection.remoteAddresses().stream(),
+            Stream.ofNullable(punch).map(mappings -> mappings.remote().address()))
+        .forEach(to ->
+            selected.stream()
+                .filter(managed::contains)
+                .filter(uplink -> uplink.address().hasFamilyOf(to))
+                .forEach(uplink ->
+                    put(
+                        Route.uplink(to.asCidr(), HostNetworkSettings.UPLINK_TABLE, uplink),
+                        "tunnels use the uplink " + uplink.device(),
+                        ip)));
+  }
 
-    private List<IpResource> rules() {
-        var rules = new ArrayList<IpResource>();
-        for (var uplink : managed) {
-            boolean v6 = uplink.address().isV6();
-            int table = HostNetworkSettings.uplinkTable(uplink.device());
-            rules.add(Rule.nonDefaultRoutes(v6, PRIORITY));
-            rules.add(Route.uplink(Cidr.of(uplink.address(), 0), table, uplink));
-            rules.add(Rule.fromSource(uplink.address(), table, PRIORITY + 1));
-            rules.add(Rule.toTable(v6, HostNetworkSettings.UPLINK_TABLE, PRIORITY + 2));
-        }
-        return rules;
+  private List<IpResource> rules() {
+    var rules = new ArrayList<IpResource>();
+    for (var uplink : managed) {
+      boolean v6 = uplink.address().isV6();
+      int table = HostNetworkSettings.uplinkTable(uplink.device());
+      rules.add(Rule.nonDefaultRoutes(v6, PRIORITY));
+      rules.add(Route.uplink(Cidr.of(uplink.address(), 0), table, uplink));
+      rules.add(Rule.fromSource(uplink.address(), table, PRIORITY + 1));
+      rules.add(Rule.toTable(v6, HostNetworkSettings.UPLINK_TABLE, PRIORITY + 2));
     }
+    return rules;
+  }
 
-    private static void put(
-            IpResource resource, String why, Map<String, PlannedResource<IpResource>> ip) {
-        ip.put(resource.key(), new PlannedResource<>(resource, new PlanReason(why, List.of())));
-    }
+  private static void put(
+      IpResource resource, String why, Map<String, PlannedResource<IpResource>> ip) {
+    ip.put(resource.key(), new PlannedResource<>(resource, new PlanReason(why, List.of())));
+  }
 }

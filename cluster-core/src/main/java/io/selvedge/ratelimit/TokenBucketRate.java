@@ -11,16 +11,14 @@ package io.selvedge.ratelimit;
  * @param burst the capacity of the bucket, in tokens
  */
 public record TokenBucketRate(int tokens, int seconds, int burst) {
-    /** Returns a rate with a period of one second. Clamps both values to the positive integers. */
-    public static TokenBucketRate perSecond(long tokens, long burst) {
-        return new TokenBucketRate(
-                Math.clamp(tokens, 1, Integer.MAX_VALUE),
-                1,
-                Math.clamp(burst, 1, Integer.MAX_VALUE));
-    }
+  /** Returns a rate with a period of one second. Clamps both values to the positive integers. */
+  public static TokenBucketRate perSecond(long tokens, long burst) {
+    return new TokenBucketRate(
+        Math.clamp(tokens, 1, Integer.MAX_VALUE), 1, Math.clamp(burst, 1, Integer.MAX_VALUE));
+  }
 
-    /** Returns the time that an empty bucket needs to fill up, rounded down to whole seconds. */
-    public int refillSeconds() {
-        return seconds * burst / tokens;
-    }
+  /** Returns the time that an empty bucket needs to fill up, rounded down to whole seconds. */
+  public int refillSeconds() {
+    return seconds * burst / tokens;
+  }
 }

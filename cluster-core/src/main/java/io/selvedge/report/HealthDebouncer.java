@@ -20,182 +20,175 @@ import org.jspecify.annotations.Nullable;
  * milliseconds on a monotonic clock.
  */
 public final class HealthDebouncer {
-    /** The time for which an outage, a new cause or a recovery must last to be reported. */
-    static final long MIN_DURATION_MILLIS = 3_000;
+  /** The time for which an outage, a new cause or a recovery must last to be reported. */
+  static final long MIN_DURATION_MILLIS = 3_000;
 
-    /** The longest time for which the report of an outage waits for the diagnosis. */
-    static final long DIAGNOSIS_TIMEOUT_MILLIS = 10_000;
+  /** The longest time for which the report of an outage waits for the diagnosis. */
+  static final long DIAGNOSIS_TIMEOUT_MILLIS = 10_000;
 
-    /** The time for which a fault must last to be reported before the first healthy result. */
-    static final long STARTUP_FAULT_MILLIS = 20_000;
+  /** The time for which a fault must last to be reported before the first healthy result. */
+  static final long STARTUP_FAULT_MILLIS = 20_000;
 
-    /** The time that a new tunnel gets to become healthy before an outage is reported. */
-    static final long STARTUP_TIMEOUT_MILLIS = 120_000;
+  /** The time that a new tunnel gets to become healthy before an outage is reported. */
+  static final long STARTUP_TIMEOUT_MILLIS = 120_000;
 
-    private static final TokenBucketRate RATE = new TokenBucketRate(1, 120, 16);
+  private static final TokenBucketRate RATE = new TokenBucketRate(1, 120, 16);
 
-    private final TokenBucket reports = new TokenBucket(RATE, Instant.EPOCH);
-    private boolean starting = true;
+  private final TokenBucket reports = new TokenBucket(RATE, Instant.EPOCH);
+  private boolean starting = true;
 
-    /**
-     * The last reported health, or null if the audit log may have a health from before a restart.
-     */
-    private @Nullable Observation reported;
+  /** The last reported health, or null if the audit log may have a health from before a restart. */
+  private @Nullable Observation reported;
 
-    private @Nullable Observation current;
-    private long currentSince;
-    private long observedAt;
+  private @Nullable Observation current;
+  private long currentSince;
+  private long observedAt;
 
-    /** The latest unhealthy observation of the current outage, or null if there is no outage. */
-    private @Nullable Observation outage;
+  /** The latest unhealthy observation of the current outage, or null if there is no outage. */
+  private @Nullable Observation outage;
 
-    private long outageSince;
-    private long unhealthyMillis;
-    private int interruptions;
+  private long outageSince;
+  private long unhealthyMillis;
+  private int interruptions;
 
-    /**
-     * The health at one moment.
-     *
-     * @param cause the diagnosed cause, or null if the health is good or the cause is not known yet
-     * @param causeKey a value that is equal for two observations of the same cause, even if a
-     *     counter in the text differs
-     * @param connecting whether the peer may merely not have started yet, which is normal at
-     *     startup
-     */
-    public record Observation(
-            HealthChange.Level level, @Nullable String cause, Object causeKey, boolean connecting) {
-        public static final Observation HEALTHY =
-                new Observation(HealthChange.Level.HEALTHY, null, "", false);
+  /**
+   * The health at one moment.
+   *
+   * @param cause the diagnosed cause, or null if the health is good or the cause is not known yet
+   * @param causeKey a value that is equal for two observations of the same cause, even if a counter
+   *     in the text differs
+   * @param connecting whether the peer may merely not have started yet, which is normal at startup
+   */
+  public record Observation(
+      HealthChange.Level level, @Nullable String cause, Object causeKey, boolean connecting) {
+    public static final Observation HEALTHY =
+        new Observation(HealthChange.Level.HEALTHY, null, "", false);
 
-        boolean isHealthy() {
-            return level == HealthChange.Level.HEALTHY;
-        }
-
-        /** Returns whether two observations are of the same level and cause. */
-        boolean resembles(Observation other) {
-            return level == other.level && causeKey.equals(other.causeKey);
-        }
+    boolean isHealthy() {
+      return level == HealthChange.Level.HEALTHY;
     }
 
-    /**
-     * Creates a debouncer.
-     *
-     * @param inherited whether the node or tunnel may have existed before the agent started; good
-     *     health is then reported too, to end an outage that the previous process reported
-     */
-    public HealthDebouncer(boolean inherited) {
-        reported = inherited ? null : Observation.HEALTHY;
+    /** Returns whether two observations are of the same level and cause. */
+    boolean resembles(Observation other) {
+      return level == other.level && causeKey.equals(other.causeKey);
     }
+  }
 
-    /** Records the current health, and returns the changes to report, oldest first. */
-    public List<HealthChange> observe(Observation next, long now) {
-        var previous = current;
-        if (previous != null && !previous.isHealthy()) {
-            unhealthyMillis += now - observedAt;
-        }
-        if (previous == null || !previous.resembles(next)) {
-            currentSince = now;
-        }
-        current = next;
-        observedAt = now;
-        if (next.isHealthy()) {
-            return now - currentSince < MIN_DURATION_MILLIS ? List.of() : onHealthy(now);
-        }
-        var known = outage;
-        if (known == null) {
-            outageSince = now;
-            unhealthyMillis = 0;
-            interruptions = 0;
-        } else if (previous != null && previous.isHealthy()) {
-            interruptions++;
-        }
-        outage = known == null || known.cause() == null || next.cause() != null ? next : known;
-        return onUnhealthy(next, now);
-    }
+  /**
+   * Creates a debouncer.
+   *
+   * @param inherited whether the node or tunnel may have existed before the agent started; good
+   *     health is then reported too, to end an outage that the previous process reported
+   */
+  public HealthDebouncer(boolean inherited) {
+    reported = inherited ? null : Observation.HEALTHY;
+  }
 
-    /** Returns whether the health is good, and further good results would change nothing. */
-    public boolean isSettled() {
-        return !starting && outage == null;
+  /** Records the current health, and returns the changes to report, oldest first. */
+  public List<HealthChange> observe(Observation next, long now) {
+    var previous = current;
+    if (previous != null && !previous.isHealthy()) {
+      unhealthyMillis += now - observedAt;
     }
+    if (previous == null || !previous.resembles(next)) {
+      currentSince = now;
+    }
+    current = next;
+    observedAt = now;
+    if (next.isHealthy()) {
+      return now - currentSince < MIN_DURATION_MILLIS ? List.of() : onHealthy(now);
+    }
+    var known = outage;
+    if (known == null) {
+      outageSince = now;
+      unhealthyMillis = 0;
+      interruptions = 0;
+    } else if (previous != null && previous.isHealthy()) {
+      interruptions++;
+    }
+    outage = known == null || known.cause() == null || next.cause() != null ? next : known;
+    return onUnhealthy(next, now);
+  }
 
-    private List<HealthChange> onUnhealthy(Observation next, long now) {
-        var last = reported;
-        if (last == null || last.isHealthy()) {
-            return isOutageDue(next, now) ? List.of(report(next, outageSince, now)) : List.of();
-        }
-        boolean changed =
-                next.cause() == null ? next.level() != last.level() : !next.resembles(last);
-        long delay = next.cause() == null ? DIAGNOSIS_TIMEOUT_MILLIS : MIN_DURATION_MILLIS;
-        return changed && now - currentSince >= delay && mayReport(now)
-                ? List.of(report(next, currentSince, now))
-                : List.of();
-    }
+  /** Returns whether the health is good, and further good results would change nothing. */
+  public boolean isSettled() {
+    return !starting && outage == null;
+  }
 
-    private boolean isOutageDue(Observation next, long now) {
-        if (!starting) {
-            return unhealthyMillis
-                    >= (next.cause() == null ? DIAGNOSIS_TIMEOUT_MILLIS : MIN_DURATION_MILLIS);
-        }
-        return unhealthyMillis >= STARTUP_TIMEOUT_MILLIS
-                || (!next.connecting() && now - currentSince >= STARTUP_FAULT_MILLIS);
+  private List<HealthChange> onUnhealthy(Observation next, long now) {
+    var last = reported;
+    if (last == null || last.isHealthy()) {
+      return isOutageDue(next, now) ? List.of(report(next, outageSince, now)) : List.of();
     }
+    boolean changed = next.cause() == null ? next.level() != last.level() : !next.resembles(last);
+    long delay = next.cause() == null ? DIAGNOSIS_TIMEOUT_MILLIS : MIN_DURATION_MILLIS;
+    return changed && now - currentSince >= delay && mayReport(now)
+        ? List.of(report(next, currentSince, now))
+        : List.of();
+  }
 
-    private List<HealthChange> onHealthy(long now) {
-        var ended = outage;
-        var last = reported;
-        if (ended == null && last != null) {
-            starting = false;
-            return List.of();
-        }
-        var changes = new ArrayList<HealthChange>();
-        boolean open = last != null && !last.isHealthy();
-        if (ended != null && !open && !starting && unhealthyMillis >= MIN_DURATION_MILLIS) {
-            changes.add(report(ended, outageSince, now));
-            open = true;
-        }
-        starting = false;
-        if (open && !mayReport(now)) {
-            return changes;
-        }
-        if (open || last == null) {
-            reported = Observation.HEALTHY;
-            charge(now);
-            changes.add(
-                    new HealthChange(
-                            HealthChange.Level.HEALTHY,
-                            now - currentSince,
-                            open ? describeRecovery() : "first result after the agent started"));
-        }
-        outage = null;
-        return changes;
+  private boolean isOutageDue(Observation next, long now) {
+    if (!starting) {
+      return unhealthyMillis
+          >= (next.cause() == null ? DIAGNOSIS_TIMEOUT_MILLIS : MIN_DURATION_MILLIS);
     }
+    return unhealthyMillis >= STARTUP_TIMEOUT_MILLIS
+        || (!next.connecting() && now - currentSince >= STARTUP_FAULT_MILLIS);
+  }
 
-    private String describeRecovery() {
-        return "recovered after %d s%s"
-                .formatted(
-                        Math.round((currentSince - outageSince) / 1e3),
-                        interruptions == 0
-                                ? ""
-                                : " of flapping (%d failures)".formatted(interruptions + 1));
+  private List<HealthChange> onHealthy(long now) {
+    var ended = outage;
+    var last = reported;
+    if (ended == null && last != null) {
+      starting = false;
+      return List.of();
     }
+    var changes = new ArrayList<HealthChange>();
+    boolean open = last != null && !last.isHealthy();
+    if (ended != null && !open && !starting && unhealthyMillis >= MIN_DURATION_MILLIS) {
+      changes.add(report(ended, outageSince, now));
+      open = true;
+    }
+    starting = false;
+    if (open && !mayReport(now)) {
+      return changes;
+    }
+    if (open || last == null) {
+      reported = Observation.HEALTHY;
+      charge(now);
+      changes.add(
+          new HealthChange(
+              HealthChange.Level.HEALTHY,
+              now - currentSince,
+              open ? describeRecovery() : "first result after the agent started"));
+    }
+    outage = null;
+    return changes;
+  }
 
-    /** Takes a token even if there is none, because the start of an outage is always reported. */
-    private void charge(long now) {
-        var _ = reports.available(Instant.ofEpochMilli(now)); // refills the bucket
-        reports.take(1);
-    }
+  private String describeRecovery() {
+    return "recovered after %d s%s"
+        .formatted(
+            Math.round((currentSince - outageSince) / 1e3),
+            interruptions == 0 ? "" : " of flapping (%d failures)".formatted(interruptions + 1));
+  }
 
-    private boolean mayReport(long now) {
-        return reports.millisUntil(1, Instant.ofEpochMilli(now)) == 0;
-    }
+  /** Takes a token even if there is none, because the start of an outage is always reported. */
+  private void charge(long now) {
+    var _ = reports.available(Instant.ofEpochMilli(now)); // refills the bucket
+    reports.take(1);
+  }
 
-    private HealthChange report(Observation observation, long since, long now) {
-        reported = observation;
-        charge(now);
-        return new HealthChange(
-                observation.level(),
-                Math.max(1, now - since),
-                Objects.requireNonNullElse(
-                        observation.cause(), "the cause has not been diagnosed"));
-    }
+  private boolean mayReport(long now) {
+    return reports.millisUntil(1, Instant.ofEpochMilli(now)) == 0;
+  }
+
+  private HealthChange report(Observation observation, long since, long now) {
+    reported = observation;
+    charge(now);
+    return new HealthChange(
+        observation.level(),
+        Math.max(1, now - since),
+        Objects.requireNonNullElse(observation.cause(), "the cause has not been diagnosed"));
+  }
 }

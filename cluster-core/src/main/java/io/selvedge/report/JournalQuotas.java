@@ -14,43 +14,41 @@ import io.selvedge.wire.ReportMessage.FromNode;
  * Stores the {@link JournalQuota} that a report gateway enforces for each node. Not thread-safe.
  */
 public final class JournalQuotas {
-    /**
-     * The extra reports that a connector or cloud node may send per node in the fabric. A connector
-     * reports each tunnel several times while it starts.
-     */
-    static final int RESERVE_PER_NODE = 8;
+  /**
+   * The extra reports that a connector or cloud node may send per node in the fabric. A connector
+   * reports each tunnel several times while it starts.
+   */
+  static final int RESERVE_PER_NODE = 8;
 
-    private final BoundedCache<Subject, JournalQuota> nodeQuotas = new BoundedCache<>(MAX_SENDERS);
-    private final BoundedCache<Subject, JournalQuota> cloudNodeQuotas =
-            new BoundedCache<>(MAX_SENDERS);
+  private final BoundedCache<Subject, JournalQuota> nodeQuotas = new BoundedCache<>(MAX_SENDERS);
+  private final BoundedCache<Subject, JournalQuota> cloudNodeQuotas =
+      new BoundedCache<>(MAX_SENDERS);
 
-    /**
-     * The token buckets for the journal quotas of cloud nodes. A cloud node reports on thousands of
-     * tunnels, so its bucket has a reserve that grows with the size of the fabric. It also gains
-     * tokens whenever other nodes report.
-     */
-    private final KeyedLimiter<Subject> cloudNodeLimiter =
-            new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
+  /**
+   * The token buckets for the journal quotas of cloud nodes. A cloud node reports on thousands of
+   * tunnels, so its bucket has a reserve that grows with the size of the fabric. It also gains
+   * tokens whenever other nodes report.
+   */
+  private final KeyedLimiter<Subject> cloudNodeLimiter =
+      new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
 
-    /** Returns the quota of an edge or a cloud agent. */
-    public JournalQuota of(Subject node) {
-        return nodeQuotas.get(node, _ -> JournalQuota.forGateway(this::journaled));
-    }
+  /** Returns the quota of an edge or a cloud agent. */
+  public JournalQuota of(Subject node) {
+    return nodeQuotas.get(node, _ -> JournalQuota.forGateway(this::journaled));
+  }
 
-    /**
-     * Returns the quota of a connector or cloud node in a fabric with the given number of nodes.
-     */
-    public JournalQuota ofCloudNode(Subject node, int nodes) {
-        var allowance = cloudNodeLimiter.bucket(node).withReserve((long) RESERVE_PER_NODE * nodes);
-        return cloudNodeQuotas.get(node, _ -> new JournalQuota(allowance, _ -> {}));
-    }
+  /** Returns the quota of a connector or cloud node in a fabric with the given number of nodes. */
+  public JournalQuota ofCloudNode(Subject node, int nodes) {
+    var allowance = cloudNodeLimiter.bucket(node).withReserve((long) RESERVE_PER_NODE * nodes);
+    return cloudNodeQuotas.get(node, _ -> new JournalQuota(allowance, _ -> {}));
+  }
 
-    /**
-     * Credits the cost of a journaled message to the quotas of all connectors and cloud nodes. An
-     * event that an edge or the gateway reports for one end of a tunnel may also have to be
-     * reported by the node at the other end.
-     */
-    public void journaled(FromNode message) {
-        cloudNodeLimiter.creditAll(JournalQuota.cost(message));
-    }
+  /**
+   * Credits the cost of a journaled message to the quotas of all connectors and cloud nodes. An
+   * event that an edge or the gateway reports for one end of a tunnel may also have to be reported
+   * by the node at the other end.
+   */
+  public void journaled(FromNode message) {
+    cloudNodeLimiter.creditAll(JournalQuota.cost(message));
+  }
 }

@@ -29,308 +29,300 @@ import org.jspecify.annotations.Nullable;
  * disk. Times in milliseconds are on a monotonic clock.
  */
 public final class Outbox {
-    /**
-     * The number of acknowledged reports after which the acknowledgement must be written to disk.
-     * This limits how many reports are sent again after a restart.
-     */
-    private static final long UNWRITTEN_ACKS_MAX = 64;
+  /**
+   * The number of acknowledged reports after which the acknowledgement must be written to disk.
+   * This limits how many reports are sent again after a restart.
+   */
+  private static final long UNWRITTEN_ACKS_MAX = 64;
 
-    private final OutboxSettings settings;
-    private final HybridClock clock;
-    private final SendWindow sendWindow;
-    private Deque<StoredReport> reports;
-    private long bytes;
-    private long epoch;
-    private long previousEpoch;
-    private long previousEpochLast;
-    private long last;
-    private long written;
-    private long base;
-    private long baseWritten;
-    private boolean rewrite;
-    private long nonce;
-    private long dropped;
+  private final OutboxSettings settings;
+  private final HybridClock clock;
+  private final SendWindow sendWindow;
+  private Deque<StoredReport> reports;
+  private long bytes;
+  private long epoch;
+  private long previousEpoch;
+  private long previousEpochLast;
+  private long last;
+  private long written;
+  private long base;
+  private long baseWritten;
+  private boolean rewrite;
+  private long nonce;
+  private long dropped;
 
-    /** The write that is needed to bring the outbox file up to date. */
-    public sealed interface PendingWrite {}
+  /** The write that is needed to bring the outbox file up to date. */
+  public sealed interface PendingWrite {}
 
-    public record NoWrite() implements PendingWrite {}
+  public record NoWrite() implements PendingWrite {}
 
-    /** Lines to append to the outbox file. */
-    public record Append(List<OutboxLine> lines) implements PendingWrite {}
+  /** Lines to append to the outbox file. */
+  public record Append(List<OutboxLine> lines) implements PendingWrite {}
 
-    /** Lines that replace the entire content of the outbox file. */
-    public record Rewrite(List<OutboxLine> lines) implements PendingWrite {}
+  /** Lines that replace the entire content of the outbox file. */
+  public record Rewrite(List<OutboxLine> lines) implements PendingWrite {}
 
-    /**
-     * The statistics of an outbox.
-     *
-     * @param depth the number of unacknowledged reports
-     * @param oldest the creation time of the oldest unacknowledged report; null if there is none
-     * @param acknowledged the last acknowledged sequence number in {@code epoch}
-     * @param dropped the number of reports that were replaced by gaps since the process started
-     */
-    public record Status(
-            int depth,
-            long bytes,
-            @Nullable Instant oldest,
-            long epoch,
-            long acknowledged,
-            long dropped) {}
+  /**
+   * The statistics of an outbox.
+   *
+   * @param depth the number of unacknowledged reports
+   * @param oldest the creation time of the oldest unacknowledged report; null if there is none
+   * @param acknowledged the last acknowledged sequence number in {@code epoch}
+   * @param dropped the number of reports that were replaced by gaps since the process started
+   */
+  public record Status(
+      int depth,
+      long bytes,
+      @Nullable Instant oldest,
+      long epoch,
+      long acknowledged,
+      long dropped) {}
 
-    private Outbox(RestoredOutboxState replay, long nonce, OutboxSettings settings) {
-        this.settings = settings;
-        this.clock = new HybridClock(replay.hlc());
-        this.sendWindow = new SendWindow(settings);
-        this.reports = new ArrayDeque<>(replay.reports());
-        this.bytes = cost(reports);
-        this.epoch = replay.epoch();
-        this.previousEpoch = replay.previousEpoch();
-        this.previousEpochLast = replay.previousEpochLast();
-        this.last = replay.last();
-        this.written = replay.last();
-        this.base = reports.isEmpty() ? last + 1 : reports.getFirst().first();
-        this.baseWritten = base;
-        this.nonce = nonce;
-        this.rewrite = epoch == 0;
+  private Outbox(RestoredOutboxState replay, long nonce, OutboxSettings settings) {
+    this.settings = settings;
+    this.clock = new HybridClock(replay.hlc());
+    this.sendWindow = new SendWindow(settings);
+    this.reports = new ArrayDeque<>(replay.reports());
+    this.bytes = cost(reports);
+    this.epoch = replay.epoch();
+    this.previousEpoch = replay.previousEpoch();
+    this.previousEpochLast = replay.previousEpochLast();
+    this.last = replay.last();
+    this.written = replay.last();
+    this.base = reports.isEmpty() ? last + 1 : reports.getFirst().first();
+    this.baseWritten = base;
+    this.nonce = nonce;
+    this.rewrite = epoch == 0;
+  }
+
+  /**
+   * Restores an outbox from the lines of its file.
+   *
+   * @param damaged whether the file may have lost lines
+   * @param nonce a value that this node has never used before, for requesting an epoch
+   */
+  public static Outbox of(
+      List<OutboxLine> lines, boolean damaged, Instant now, long nonce, OutboxSettings settings) {
+    return new Outbox(RestoredOutboxState.of(lines, damaged, now), nonce, settings);
+  }
+
+  /** Adds a report. If the outbox exceeds its size limit, older reports are dropped. */
+  public void add(Report report, Instant now) {
+    var next = StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), report));
+    reports.add(next);
+    bytes += next.cost();
+    last = next.last();
+    if (bytes > settings.bytesMax()) {
+      trim();
     }
+  }
 
-    /**
-     * Restores an outbox from the lines of its file.
-     *
-     * @param damaged whether the file may have lost lines
-     * @param nonce a value that this node has never used before, for requesting an epoch
-     */
-    public static Outbox of(
-            List<OutboxLine> lines,
-            boolean damaged,
-            Instant now,
-            long nonce,
-            OutboxSettings settings) {
-        return new Outbox(RestoredOutboxState.of(lines, damaged, now), nonce, settings);
+  /**
+   * Records a gap for reports that were dropped for lack of space before they reached the outbox.
+   */
+  public void missed(long count, Instant now) {
+    add(
+        new LostReportsPlaceholder(LostReportsPlaceholder.LossCause.NO_ROOM, count, clock.last()),
+        now);
+    dropped += count;
+  }
+
+  /** Returns the data that has not been written to disk yet. */
+  public PendingWrite pending() {
+    if (rewrite) {
+      return new Rewrite(allLines());
     }
+    var lines = new ArrayDeque<OutboxLine>();
+    for (var each = reports.descendingIterator(); each.hasNext(); ) {
+      var next = each.next();
+      if (next.first() <= written) {
+        break;
+      }
+      lines.addFirst(new OutboxLine.ReportLine(epoch, next.first(), next.timestamped()));
+    }
+    boolean ackDue =
+        base > baseWritten
+            && (!lines.isEmpty() || reports.isEmpty() || base - baseWritten >= UNWRITTEN_ACKS_MAX);
+    if (ackDue) {
+      lines.addFirst(new OutboxLine.Acknowledged(epoch, base - 1));
+    }
+    return lines.isEmpty() ? new NoWrite() : new Append(List.copyOf(lines));
+  }
 
-    /** Adds a report. If the outbox exceeds its size limit, older reports are dropped. */
-    public void add(Report report, Instant now) {
-        var next = StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), report));
-        reports.add(next);
-        bytes += next.cost();
-        last = next.last();
-        if (bytes > settings.bytesMax()) {
-            trim();
+  /** Confirms that the data returned by {@link #pending} is on disk. */
+  public void written() {
+    written = last;
+    baseWritten = base;
+    rewrite = false;
+  }
+
+  /**
+   * Makes the next {@link #pending} write a full rewrite, which removes acknowledged reports from
+   * the file.
+   */
+  public void compact() {
+    rewrite = true;
+  }
+
+  /**
+   * Returns the messages to send now. These are report batches or, while the outbox has no epoch in
+   * which to number its reports, a request for an epoch.
+   */
+  public List<ReportMessage.FromNode> due(long millis) {
+    return epoch == 0
+        ? sendWindow.requestEpoch(new ReportMessage.OpenEpoch(nonce, previousEpoch), millis)
+        : sendWindow.batches(reports, epoch, written, millis);
+  }
+
+  /**
+   * Handles a gateway's response: an acknowledgement of reports, or a new epoch in which report
+   * numbering restarts.
+   */
+  public void received(ReportMessage.FromGateway message, long millis) {
+    clock.follow(message.now());
+    switch (message) {
+      case ReportMessage.EpochOpened welcome -> {
+        if (epoch == 0 && welcome.nonce() == nonce) {
+          adoptEpoch(welcome);
         }
-    }
-
-    /**
-     * Records a gap for reports that were dropped for lack of space before they reached the outbox.
-     */
-    public void missed(long count, Instant now) {
-        add(
-                new LostReportsPlaceholder(
-                        LostReportsPlaceholder.LossCause.NO_ROOM, count, clock.last()),
-                now);
-        dropped += count;
-    }
-
-    /** Returns the data that has not been written to disk yet. */
-    public PendingWrite pending() {
-        if (rewrite) {
-            return new Rewrite(allLines());
+      }
+      case ReportMessage.Ack(_, long acked, long upTo, _) -> {
+        if (epoch != 0 && (acked > epoch || (acked == epoch && upTo > written))) {
+          requestEpoch();
+        } else if (acked == epoch && upTo >= base) {
+          drop(reports, upTo);
+          base = upTo + 1;
+          bytes = cost(reports);
+          sendWindow.acknowledged(upTo, millis);
         }
-        var lines = new ArrayDeque<OutboxLine>();
-        for (var each = reports.descendingIterator(); each.hasNext(); ) {
-            var next = each.next();
-            if (next.first() <= written) {
-                break;
-            }
-            lines.addFirst(new OutboxLine.ReportLine(epoch, next.first(), next.timestamped()));
-        }
-        boolean ackDue =
-                base > baseWritten
-                        && (!lines.isEmpty()
-                                || reports.isEmpty()
-                                || base - baseWritten >= UNWRITTEN_ACKS_MAX);
-        if (ackDue) {
-            lines.addFirst(new OutboxLine.Acknowledged(epoch, base - 1));
-        }
-        return lines.isEmpty() ? new NoWrite() : new Append(List.copyOf(lines));
+      }
     }
+  }
 
-    /** Confirms that the data returned by {@link #pending} is on disk. */
-    public void written() {
-        written = last;
-        baseWritten = base;
-        rewrite = false;
-    }
+  /**
+   * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those of
+   * previous processes.
+   */
+  public HybridTimestamp time() {
+    return clock.last();
+  }
 
-    /**
-     * Makes the next {@link #pending} write a full rewrite, which removes acknowledged reports from
-     * the file.
-     */
-    public void compact() {
-        rewrite = true;
-    }
+  /** Returns the number of consecutive timeouts while waiting for a gateway's response. */
+  public int consecutiveTimeouts() {
+    return sendWindow.consecutiveTimeouts();
+  }
 
-    /**
-     * Returns the messages to send now. These are report batches or, while the outbox has no epoch
-     * in which to number its reports, a request for an epoch.
-     */
-    public List<ReportMessage.FromNode> due(long millis) {
-        return epoch == 0
-                ? sendWindow.requestEpoch(new ReportMessage.OpenEpoch(nonce, previousEpoch), millis)
-                : sendWindow.batches(reports, epoch, written, millis);
-    }
+  public Status status() {
+    var oldest = reports.peekFirst();
+    return new Status(
+        reports.size(),
+        bytes,
+        oldest == null ? null : oldest.timestamped().at(),
+        epoch,
+        epoch == 0 ? 0 : base - 1,
+        dropped);
+  }
 
-    /**
-     * Handles a gateway's response: an acknowledgement of reports, or a new epoch in which report
-     * numbering restarts.
-     */
-    public void received(ReportMessage.FromGateway message, long millis) {
-        clock.follow(message.now());
-        switch (message) {
-            case ReportMessage.EpochOpened welcome -> {
-                if (epoch == 0 && welcome.nonce() == nonce) {
-                    adoptEpoch(welcome);
-                }
-            }
-            case ReportMessage.Ack(_, long acked, long upTo, _) -> {
-                if (epoch != 0 && (acked > epoch || (acked == epoch && upTo > written))) {
-                    requestEpoch();
-                } else if (acked == epoch && upTo >= base) {
-                    drop(reports, upTo);
-                    base = upTo + 1;
-                    bytes = cost(reports);
-                    sendWindow.acknowledged(upTo, millis);
-                }
-            }
-        }
+  /**
+   * Removes the reports up to and including a sequence number. A gap that spans that number is
+   * shortened.
+   */
+  static void drop(Deque<StoredReport> reports, long upTo) {
+    while (!reports.isEmpty() && reports.getFirst().first() <= upTo) {
+      var first = reports.removeFirst();
+      if (first.last() > upTo) {
+        reports.addFirst(first.remainderAfter(upTo));
+      }
     }
+  }
 
-    /**
-     * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those
-     * of previous processes.
-     */
-    public HybridTimestamp time() {
-        return clock.last();
-    }
+  private void requestEpoch() {
+    previousEpoch = epoch;
+    previousEpochLast = last;
+    epoch = 0;
+    nonce++;
+    rewrite = true;
+    sendWindow.restart();
+  }
 
-    /** Returns the number of consecutive timeouts while waiting for a gateway's response. */
-    public int consecutiveTimeouts() {
-        return sendWindow.consecutiveTimeouts();
+  private void adoptEpoch(ReportMessage.EpochOpened welcome) {
+    drop(reports, Math.min(welcome.previousUpTo(), previousEpochLast));
+    var first = reports.peekFirst();
+    boolean neverMissed = previousEpoch == 0 && welcome.first();
+    if (neverMissed && first != null && isLostDisk(first)) {
+      reports.removeFirst();
     }
+    var renumbered = new ArrayDeque<StoredReport>();
+    long number = 0;
+    for (var each : reports) {
+      renumbered.add(each.renumbered(number + 1));
+      number = renumbered.getLast().last();
+    }
+    reports = renumbered;
+    bytes = cost(reports);
+    epoch = welcome.epoch();
+    previousEpoch = 0;
+    previousEpochLast = 0;
+    last = number;
+    written = 0;
+    base = 1;
+    baseWritten = 1;
+    rewrite = true;
+    sendWindow.restart();
+  }
 
-    public Status status() {
-        var oldest = reports.peekFirst();
-        return new Status(
-                reports.size(),
-                bytes,
-                oldest == null ? null : oldest.timestamped().at(),
-                epoch,
-                epoch == 0 ? 0 : base - 1,
-                dropped);
-    }
+  private static boolean isLostDisk(StoredReport first) {
+    return first.timestamped().report() instanceof LostReportsPlaceholder gap
+        && gap.reason() == LostReportsPlaceholder.LossCause.DISK;
+  }
 
-    /**
-     * Removes the reports up to and including a sequence number. A gap that spans that number is
-     * shortened.
-     */
-    static void drop(Deque<StoredReport> reports, long upTo) {
-        while (!reports.isEmpty() && reports.getFirst().first() <= upTo) {
-            var first = reports.removeFirst();
-            if (first.last() > upTo) {
-                reports.addFirst(first.remainderAfter(upTo));
-            }
-        }
+  private void trim() {
+    long target = settings.bytesMax() / 4 * 3;
+    drop(each -> each.timestamped().report().weight() == Report.Priority.TELEMETRY, target);
+    if (bytes > settings.bytesMax() / 8 * 7) {
+      drop(_ -> true, target);
     }
+    rewrite = true;
+  }
 
-    private void requestEpoch() {
-        previousEpoch = epoch;
-        previousEpochLast = last;
-        epoch = 0;
-        nonce++;
-        rewrite = true;
-        sendWindow.restart();
+  /**
+   * Replaces the oldest matching reports with gaps until the outbox fits the target size. The
+   * newest report is never dropped.
+   */
+  private void drop(Predicate<StoredReport> droppable, long target) {
+    var result = new ArrayDeque<StoredReport>();
+    long excess = bytes - target;
+    var newest = reports.peekLast();
+    for (var each : reports) {
+      var next = each;
+      if (excess > 0 && !each.equals(newest) && !each.isGap() && droppable.test(each)) {
+        next = each.asGap();
+        dropped++;
+      }
+      var before = result.peekLast();
+      if (before != null && before.canMergeWith(next) && before.last() != previousEpochLast) {
+        next = result.removeLast().mergedWith(next);
+        excess -= before.cost();
+      }
+      result.add(next);
+      excess -= each.cost() - next.cost();
     }
+    reports = result;
+    bytes = cost(reports);
+  }
 
-    private void adoptEpoch(ReportMessage.EpochOpened welcome) {
-        drop(reports, Math.min(welcome.previousUpTo(), previousEpochLast));
-        var first = reports.peekFirst();
-        boolean neverMissed = previousEpoch == 0 && welcome.first();
-        if (neverMissed && first != null && isLostDisk(first)) {
-            reports.removeFirst();
-        }
-        var renumbered = new ArrayDeque<StoredReport>();
-        long number = 0;
-        for (var each : reports) {
-            renumbered.add(each.renumbered(number + 1));
-            number = renumbered.getLast().last();
-        }
-        reports = renumbered;
-        bytes = cost(reports);
-        epoch = welcome.epoch();
-        previousEpoch = 0;
-        previousEpochLast = 0;
-        last = number;
-        written = 0;
-        base = 1;
-        baseWritten = 1;
-        rewrite = true;
-        sendWindow.restart();
+  private List<OutboxLine> allLines() {
+    var lines = new ArrayList<OutboxLine>();
+    long before = reports.isEmpty() ? last : reports.getFirst().first() - 1;
+    lines.add(new OutboxLine.Header(epoch, before, clock.last()));
+    for (var each : reports) {
+      long entryEpoch = epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;
+      lines.add(new OutboxLine.ReportLine(entryEpoch, each.first(), each.timestamped()));
     }
+    return List.copyOf(lines);
+  }
 
-    private static boolean isLostDisk(StoredReport first) {
-        return first.timestamped().report() instanceof LostReportsPlaceholder gap
-                && gap.reason() == LostReportsPlaceholder.LossCause.DISK;
-    }
-
-    private void trim() {
-        long target = settings.bytesMax() / 4 * 3;
-        drop(each -> each.timestamped().report().weight() == Report.Priority.TELEMETRY, target);
-        if (bytes > settings.bytesMax() / 8 * 7) {
-            drop(_ -> true, target);
-        }
-        rewrite = true;
-    }
-
-    /**
-     * Replaces the oldest matching reports with gaps until the outbox fits the target size. The
-     * newest report is never dropped.
-     */
-    private void drop(Predicate<StoredReport> droppable, long target) {
-        var result = new ArrayDeque<StoredReport>();
-        long excess = bytes - target;
-        var newest = reports.peekLast();
-        for (var each : reports) {
-            var next = each;
-            if (excess > 0 && !each.equals(newest) && !each.isGap() && droppable.test(each)) {
-                next = each.asGap();
-                dropped++;
-            }
-            var before = result.peekLast();
-            if (before != null && before.canMergeWith(next) && before.last() != previousEpochLast) {
-                next = result.removeLast().mergedWith(next);
-                excess -= before.cost();
-            }
-            result.add(next);
-            excess -= each.cost() - next.cost();
-        }
-        reports = result;
-        bytes = cost(reports);
-    }
-
-    private List<OutboxLine> allLines() {
-        var lines = new ArrayList<OutboxLine>();
-        long before = reports.isEmpty() ? last : reports.getFirst().first() - 1;
-        lines.add(new OutboxLine.Header(epoch, before, clock.last()));
-        for (var each : reports) {
-            long entryEpoch =
-                    epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;
-            lines.add(new OutboxLine.ReportLine(entryEpoch, each.first(), each.timestamped()));
-        }
-        return List.copyOf(lines);
-    }
-
-    private static long cost(Deque<StoredReport> reports) {
-        return reports.stream().mapToLong(StoredReport::cost).sum();
-    }
+  private static long cost(Deque<StoredReport> reports) {
+    return reports.stream().mapToLong(StoredReport::cost).sum();
+  }
 }

@@ -18,22 +18,22 @@ import java.time.Duration;
  *     to a {@link JournalQuota}
  */
 public record OutboxSettings(
-        long bytesMax,
-        int datagram,
-        int window,
-        Duration resendMin,
-        Duration resendMax,
-        GossipRateLimitTier tier) {
-    public static final OutboxSettings DEFAULT =
-            new OutboxSettings(
-                    1 << 20,
-                    1_090,
-                    16,
-                    Duration.ofMillis(500),
-                    Duration.ofSeconds(15),
-                    GossipRateLimitTier.AUTHORITY);
+    long bytesMax,
+    int datagram,
+    int window,
+    Duration resendMin,
+    Duration resendMax,
+    GossipRateLimitTier tier) {
+  public static final OutboxSettings DEFAULT =
+      new OutboxSettings(
+          1 << 20,
+          1_090,
+          16,
+          Duration.ofMillis(500),
+          Duration.ofSeconds(15),
+          GossipRateLimitTier.AUTHORITY);
 
-    public OutboxSettings with(long bytesMax, GossipRateLimitTier tier) {
-        return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, tier);
-    }
+  public OutboxSettings with(long bytesMax, GossipRateLimitTier tier) {
+    return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, tier);
+  }
 }

@@ -16,33 +16,32 @@ import org.jspecify.annotations.Nullable;
  * range of peer identifiers, and together the ranges cover all possible identifiers.
  */
 final class PeerListChunker {
-    private static final int CHARS_MAX = 900;
+  private static final int CHARS_MAX = 900;
 
-    private PeerListChunker() {}
+  private PeerListChunker() {}
 
-    static List<Report> of(SortedMap<Subject, ?> peers) {
-        var last = chunkAfter(null, peers);
-        var all = new ArrayList<Report>(List.of(last));
-        while (!last.open()) {
-            last = chunkAfter(last.peers().last(), peers);
-            all.add(last);
-        }
-        return all;
+  static List<Report> of(SortedMap<Subject, ?> peers) {
+    var last = chunkAfter(null, peers);
+    var all = new ArrayList<Report>(List.of(last));
+    while (!last.open()) {
+      last = chunkAfter(last.peers().last(), peers);
+      all.add(last);
     }
+    return all;
+  }
 
-    static PlannedPeerRange chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
-        var chunk = new TreeSet<Subject>();
-        int chars = 0;
-        for (var peer : (after == null ? peers : peers.tailMap(after)).keySet()) {
-            chars += peer.toString().length();
-            if (chunk.size() == PlannedPeerRange.PEERS_MAX
-                    || (!chunk.isEmpty() && chars > CHARS_MAX)) {
-                return new PlannedPeerRange(after, chunk, false);
-            }
-            if (!peer.equals(after)) {
-                chunk.add(peer);
-            }
-        }
-        return new PlannedPeerRange(after, chunk, true);
+  static PlannedPeerRange chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
+    var chunk = new TreeSet<Subject>();
+    int chars = 0;
+    for (var peer : (after == null ? peers : peers.tailMap(after)).keySet()) {
+      chars += peer.toString().length();
+      if (chunk.size() == PlannedPeerRange.PEERS_MAX || (!chunk.isEmpty() && chars > CHARS_MAX)) {
+        return new PlannedPeerRange(after, chunk, false);
+      }
+      if (!peer.equals(after)) {
+        chunk.add(peer);
+      }
     }
+    return new PlannedPeerRange(after, chunk, true);
+  }
 }

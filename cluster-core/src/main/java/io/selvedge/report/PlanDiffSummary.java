@@ -16,59 +16,58 @@ import org.jspecify.annotations.Nullable;
  * and takes the cause from the first added resource or, if there is none, the first removed one.
  */
 final class PlanDiffSummary {
-    private int added;
-    private int removed;
-    private @Nullable ReportCause addedFor;
-    private @Nullable ReportCause removedFor;
+  private int added;
+  private int removed;
+  private @Nullable ReportCause addedFor;
+  private @Nullable ReportCause removedFor;
 
-    private PlanDiffSummary() {}
+  private PlanDiffSummary() {}
 
-    /**
-     * Returns the report for a plan change, or null if both plans have the same resources,
-     * regardless of their reasons.
-     */
-    static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
-        var change = new PlanDiffSummary();
-        change.count(before, next, Plan::ip);
-        change.count(before, next, Plan::filter);
-        change.count(before, next, Plan::cni);
-        change.count(before, next, Plan::relay);
-        change.count(before, next, Plan::direct);
-        var cause = change.addedFor != null ? change.addedFor : change.removedFor;
-        return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
+  /**
+   * Returns the report for a plan change, or null if both plans have the same resources, regardless
+   * of their reasons.
+   */
+  static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
+    var change = new PlanDiffSummary();
+    change.count(before, next, Plan::ip);
+    change.count(before, next, Plan::filter);
+    change.count(before, next, Plan::cni);
+    change.count(before, next, Plan::relay);
+    change.count(before, next, Plan::direct);
+    var cause = change.addedFor != null ? change.addedFor : change.removedFor;
+    return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
+  }
+
+  private <R extends HostResource> void count(
+      @Nullable Plan before,
+      Plan next,
+      Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
+    var now = part.apply(next);
+    if (before == null) {
+      now.values().forEach(this::countAdded);
+      return;
     }
-
-    private <R extends HostResource> void count(
-            @Nullable Plan before,
-            Plan next,
-            Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
-        var now = part.apply(next);
-        if (before == null) {
-            now.values().forEach(this::countAdded);
-            return;
+    var old = part.apply(before);
+    for (var key : now.changedKeys(old)) {
+      var planned = now.get(key);
+      var previous = old.get(key);
+      if (planned != null && previous == null) {
+        countAdded(planned);
+      } else if (planned == null && previous != null) {
+        removed++;
+        if (removedFor == null) {
+          var reason = previous.reason();
+          removedFor = ReportCause.of("no longer applies: " + reason.rule(), reason.records());
         }
-        var old = part.apply(before);
-        for (var key : now.changedKeys(old)) {
-            var planned = now.get(key);
-            var previous = old.get(key);
-            if (planned != null && previous == null) {
-                countAdded(planned);
-            } else if (planned == null && previous != null) {
-                removed++;
-                if (removedFor == null) {
-                    var reason = previous.reason();
-                    removedFor =
-                            ReportCause.of("no longer applies: " + reason.rule(), reason.records());
-                }
-            }
-        }
+      }
     }
+  }
 
-    private void countAdded(PlannedResource<?> planned) {
-        added++;
-        if (addedFor == null) {
-            var reason = planned.reason();
-            addedFor = ReportCause.of(reason.rule(), reason.records());
-        }
+  private void countAdded(PlannedResource<?> planned) {
+    added++;
+    if (addedFor == null) {
+      var reason = planned.reason();
+      addedFor = ReportCause.of(reason.rule(), reason.records());
     }
+  }
 }

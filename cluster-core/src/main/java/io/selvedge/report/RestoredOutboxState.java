@@ -22,111 +22,104 @@ import java.util.List;
  * @param last the last sequence number assigned
  */
 record RestoredOutboxState(
-        long epoch,
-        long previousEpoch,
-        long previousEpochLast,
-        long last,
-        HybridTimestamp hlc,
-        List<StoredReport> reports) {
-    RestoredOutboxState {
-        reports = List.copyOf(reports);
+    long epoch,
+    long previousEpoch,
+    long previousEpochLast,
+    long last,
+    HybridTimestamp hlc,
+    List<StoredReport> reports) {
+  RestoredOutboxState {
+    reports = List.copyOf(reports);
+  }
+
+  static RestoredOutboxState of(List<OutboxLine> lines, boolean damaged, Instant now) {
+    return new Replayer().all(lines).result(damaged, now);
+  }
+
+  /** Accumulates the outbox state line by line. */
+  private static final class Replayer {
+    private final Deque<StoredReport> reports = new ArrayDeque<>();
+    private boolean hasHead;
+    private long current;
+    private long highest;
+    private long highestLast;
+    private long last;
+    private HybridTimestamp hlc = HybridTimestamp.ZERO;
+
+    Replayer all(List<OutboxLine> lines) {
+      for (var line : lines) {
+        switch (line) {
+          case OutboxLine.Header head -> head(head);
+          case OutboxLine.ReportLine(long epoch, long number, var timestamped) ->
+              entry(epoch, StoredReport.of(number, timestamped));
+          case OutboxLine.Acknowledged(long epoch, long upTo) -> acknowledged(epoch, upTo);
+        }
+      }
+      return this;
     }
 
-    static RestoredOutboxState of(List<OutboxLine> lines, boolean damaged, Instant now) {
-        return new Replayer().all(lines).result(damaged, now);
+    private void head(OutboxLine.Header head) {
+      hasHead = true;
+      current = head.epoch();
+      hlc = hlc.max(head.hlc());
+      number(head.epoch(), head.last());
     }
 
-    /** Accumulates the outbox state line by line. */
-    private static final class Replayer {
-        private final Deque<StoredReport> reports = new ArrayDeque<>();
-        private boolean hasHead;
-        private long current;
-        private long highest;
-        private long highestLast;
-        private long last;
-        private HybridTimestamp hlc = HybridTimestamp.ZERO;
-
-        Replayer all(List<OutboxLine> lines) {
-            for (var line : lines) {
-                switch (line) {
-                    case OutboxLine.Header head -> head(head);
-                    case OutboxLine.ReportLine(long epoch, long number, var timestamped) ->
-                            entry(epoch, StoredReport.of(number, timestamped));
-                    case OutboxLine.Acknowledged(long epoch, long upTo) ->
-                            acknowledged(epoch, upTo);
-                }
-            }
-            return this;
-        }
-
-        private void head(OutboxLine.Header head) {
-            hasHead = true;
-            current = head.epoch();
-            hlc = hlc.max(head.hlc());
-            number(head.epoch(), head.last());
-        }
-
-        private void entry(long epoch, StoredReport next) {
-            if (next.first() <= last && !reports.isEmpty()) {
-                return; // Skip a duplicate number. The first report is never skipped, in case the
-                // number in the head line is corrupt.
-            }
-            if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
-                var before = justBefore(next.hlc());
-                var lost =
-                        new LostReportsPlaceholder(
-                                LostReportsPlaceholder.LossCause.DISK,
-                                next.first() - last - 1,
-                                before);
-                reports.add(
-                        StoredReport.of(
-                                last + 1,
-                                new TimestampedReport(next.timestamped().at(), before, lost)));
-            }
-            reports.add(next);
-            hlc = hlc.max(next.hlc());
-            number(epoch, next.last());
-        }
-
-        /**
-         * Returns the latest timestamp before the given one. It is used for the placeholder of lost
-         * reports, which must sort between the reports before and after the loss.
-         */
-        private static HybridTimestamp justBefore(HybridTimestamp hlc) {
-            return hlc.count() > 0
-                    ? new HybridTimestamp(hlc.millis(), hlc.count() - 1)
-                    : new HybridTimestamp(Math.max(0, hlc.millis() - 1), Integer.MAX_VALUE);
-        }
-
-        private void number(long epoch, long number) {
-            last = Math.max(last, number);
-            if (epoch > 0) {
-                highest = Math.max(highest, epoch);
-                highestLast = last;
-            }
-        }
-
-        private void acknowledged(long epoch, long upTo) {
-            if (epoch == current || !hasHead) {
-                number(epoch, upTo);
-                Outbox.drop(reports, upTo);
-            }
-        }
-
-        RestoredOutboxState result(boolean damaged, Instant now) {
-            if (hasHead && !damaged) {
-                return current > 0
-                        ? new RestoredOutboxState(
-                                current, 0, 0, last, hlc, new ArrayList<>(reports))
-                        : new RestoredOutboxState(
-                                0, highest, highestLast, last, hlc, new ArrayList<>(reports));
-            }
-            var clock = new HybridClock(hlc);
-            var lost = new LostReportsPlaceholder(LostReportsPlaceholder.LossCause.DISK, 1, hlc);
-            reports.add(
-                    StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
-            return new RestoredOutboxState(
-                    0, highest, highestLast, last + 1, clock.last(), new ArrayList<>(reports));
-        }
+    private void entry(long epoch, StoredReport next) {
+      if (next.first() <= last && !reports.isEmpty()) {
+        return; // Skip a duplicate number. The first report is never skipped, in case the
+        // number in the head line is corrupt.
+      }
+      if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
+        var before = justBefore(next.hlc());
+        var lost =
+            new LostReportsPlaceholder(
+                LostReportsPlaceholder.LossCause.DISK, next.first() - last - 1, before);
+        reports.add(
+            StoredReport.of(
+                last + 1, new TimestampedReport(next.timestamped().at(), before, lost)));
+      }
+      reports.add(next);
+      hlc = hlc.max(next.hlc());
+      number(epoch, next.last());
     }
+
+    /**
+     * Returns the latest timestamp before the given one. It is used for the placeholder of lost
+     * reports, which must sort between the reports before and after the loss.
+     */
+    private static HybridTimestamp justBefore(HybridTimestamp hlc) {
+      return hlc.count() > 0
+          ? new HybridTimestamp(hlc.millis(), hlc.count() - 1)
+          : new HybridTimestamp(Math.max(0, hlc.millis() - 1), Integer.MAX_VALUE);
+    }
+
+    private void number(long epoch, long number) {
+      last = Math.max(last, number);
+      if (epoch > 0) {
+        highest = Math.max(highest, epoch);
+        highestLast = last;
+      }
+    }
+
+    private void acknowledged(long epoch, long upTo) {
+      if (epoch == current || !hasHead) {
+        number(epoch, upTo);
+        Outbox.drop(reports, upTo);
+      }
+    }
+
+    RestoredOutboxState result(boolean damaged, Instant now) {
+      if (hasHead && !damaged) {
+        return current > 0
+            ? new RestoredOutboxState(current, 0, 0, last, hlc, new ArrayList<>(reports))
+            : new RestoredOutboxState(0, highest, highestLast, last, hlc, new ArrayList<>(reports));
+      }
+      var clock = new HybridClock(hlc);
+      var lost = new LostReportsPlaceholder(LostReportsPlaceholder.LossCause.DISK, 1, hlc);
+      reports.add(StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
+      return new RestoredOutboxState(
+          0, highest, highestLast, last + 1, clock.last(), new ArrayList<>(reports));
+    }
+  }
 }

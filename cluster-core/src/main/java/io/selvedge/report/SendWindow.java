@@ -24,146 +24,141 @@ import java.util.List;
  * receiver never mistakes the batches for a flood. Times are milliseconds on a monotonic clock.
  */
 final class SendWindow {
-    private final OutboxSettings settings;
+  private final OutboxSettings settings;
 
-    private final Deque<InFlightBatch> inFlight = new ArrayDeque<>();
-    private final Throttle rateLimiter;
-    private final JournalQuota quota = JournalQuota.forSender();
-    private final PathRttLossEstimator path = new PathRttLossEstimator();
+  private final Deque<InFlightBatch> inFlight = new ArrayDeque<>();
+  private final Throttle rateLimiter;
+  private final JournalQuota quota = JournalQuota.forSender();
+  private final PathRttLossEstimator path = new PathRttLossEstimator();
 
-    /** The time since which an acknowledgement is awaited. */
-    private long waitingSince;
+  /** The time since which an acknowledgement is awaited. */
+  private long waitingSince;
 
-    private long sentUpTo;
-    private long deadline = Long.MIN_VALUE;
-    private int consecutiveTimeouts;
+  private long sentUpTo;
+  private long deadline = Long.MIN_VALUE;
+  private int consecutiveTimeouts;
 
-    /** An unacknowledged batch with its last sequence number. */
-    private record InFlightBatch(Batch batch, long last) {}
+  /** An unacknowledged batch with its last sequence number. */
+  private record InFlightBatch(Batch batch, long last) {}
 
-    SendWindow(OutboxSettings settings) {
-        this.settings = settings;
-        var peak =
-                settings.tier().isRateLimited()
-                        ? FloodLimits.PEAK_SEND
-                        : FloodLimits.AUTHORITY_PEAK_SEND;
-        this.rateLimiter = new Throttle(FloodLimits.REPORT_SEND, peak);
+  SendWindow(OutboxSettings settings) {
+    this.settings = settings;
+    var peak =
+        settings.tier().isRateLimited() ? FloodLimits.PEAK_SEND : FloodLimits.AUTHORITY_PEAK_SEND;
+    this.rateLimiter = new Throttle(FloodLimits.REPORT_SEND, peak);
+  }
+
+  /** Returns the number of consecutive timeouts while waiting for a response. */
+  int consecutiveTimeouts() {
+    return consecutiveTimeouts;
+  }
+
+  /**
+   * Clears the window and the timeout, because the reports are being renumbered for a new epoch.
+   */
+  void restart() {
+    clearInFlight();
+    consecutiveTimeouts = 0;
+    deadline = Long.MIN_VALUE;
+  }
+
+  List<FromNode> requestEpoch(ReportMessage.OpenEpoch hello, long millis) {
+    if (millis < deadline) {
+      return List.of();
     }
-
-    /** Returns the number of consecutive timeouts while waiting for a response. */
-    int consecutiveTimeouts() {
-        return consecutiveTimeouts;
+    if (deadline != Long.MIN_VALUE) {
+      consecutiveTimeouts++;
     }
+    deadline = millis + resendTimeout();
+    return List.of(hello);
+  }
 
-    /**
-     * Clears the window and the timeout, because the reports are being renumbered for a new epoch.
-     */
-    void restart() {
-        clearInFlight();
-        consecutiveTimeouts = 0;
-        deadline = Long.MIN_VALUE;
+  /**
+   * Returns the batches to send now. Only reports up to the sequence number {@code written}, which
+   * are on disk, are included.
+   */
+  List<FromNode> batches(Collection<StoredReport> reports, long epoch, long written, long millis) {
+    if (!inFlight.isEmpty() && millis >= deadline) {
+      clearInFlight();
+      consecutiveTimeouts++;
     }
+    if (inFlight.isEmpty()) {
+      waitingSince = consecutiveTimeouts == 0 ? millis : waitingSince;
+      deadline = millis + resendTimeout();
+    }
+    var now = Instant.ofEpochMilli(millis);
+    var batches = new ArrayList<FromNode>();
+    var batchReports = new ArrayList<StoredReport>();
+    int size = 0;
+    for (var each : reports) {
+      if (!maySend(now) || each.last() > written) {
+        break;
+      }
+      if (each.first() <= sentUpTo) {
+        continue;
+      }
+      int more = each.size() + ReportMessageCodec.REPORT_OVERHEAD;
+      if (!batchReports.isEmpty() && size + more > batchCapacity()) {
+        batches.add(batch(reports, epoch, batchReports));
+        batchReports.clear();
+        size = 0;
+      }
+      batchReports.add(each);
+      size += more;
+    }
+    if (!batchReports.isEmpty() && maySend(now)) {
+      batches.add(batch(reports, epoch, batchReports));
+    }
+    return batches;
+  }
 
-    List<FromNode> requestEpoch(ReportMessage.OpenEpoch hello, long millis) {
-        if (millis < deadline) {
-            return List.of();
-        }
-        if (deadline != Long.MIN_VALUE) {
-            consecutiveTimeouts++;
-        }
-        deadline = millis + resendTimeout();
-        return List.of(hello);
+  void acknowledged(long upTo, long millis) {
+    // A sample includes retransmissions, which errs on the slow side, but not an outage.
+    if (inFlight.removeIf(sent -> sent.last() <= upTo)
+        && millis - waitingSince < PathQuality.STALL_MILLIS) {
+      path.addSample((double) (millis - waitingSince));
     }
+    waitingSince = millis;
+    consecutiveTimeouts = 0;
+    deadline = millis + resendTimeout();
+  }
 
-    /**
-     * Returns the batches to send now. Only reports up to the sequence number {@code written},
-     * which are on disk, are included.
-     */
-    List<FromNode> batches(
-            Collection<StoredReport> reports, long epoch, long written, long millis) {
-        if (!inFlight.isEmpty() && millis >= deadline) {
-            clearInFlight();
-            consecutiveTimeouts++;
-        }
-        if (inFlight.isEmpty()) {
-            waitingSince = consecutiveTimeouts == 0 ? millis : waitingSince;
-            deadline = millis + resendTimeout();
-        }
-        var now = Instant.ofEpochMilli(millis);
-        var batches = new ArrayList<FromNode>();
-        var batchReports = new ArrayList<StoredReport>();
-        int size = 0;
-        for (var each : reports) {
-            if (!maySend(now) || each.last() > written) {
-                break;
-            }
-            if (each.first() <= sentUpTo) {
-                continue;
-            }
-            int more = each.size() + ReportMessageCodec.REPORT_OVERHEAD;
-            if (!batchReports.isEmpty() && size + more > batchCapacity()) {
-                batches.add(batch(reports, epoch, batchReports));
-                batchReports.clear();
-                size = 0;
-            }
-            batchReports.add(each);
-            size += more;
-        }
-        if (!batchReports.isEmpty() && maySend(now)) {
-            batches.add(batch(reports, epoch, batchReports));
-        }
-        return batches;
-    }
+  private Batch batch(
+      Collection<StoredReport> reports, long epoch, List<StoredReport> batchReports) {
+    sentUpTo = batchReports.getLast().last();
+    var batch =
+        new Batch(
+            epoch,
+            reports.iterator().next().first(),
+            batchReports.getFirst().first(),
+            batchReports.stream().map(StoredReport::timestamped).toList());
+    inFlight.add(new InFlightBatch(batch, sentUpTo));
+    rateLimiter.take();
+    quota.spend(batch);
+    return batch;
+  }
 
-    void acknowledged(long upTo, long millis) {
-        // A sample includes retransmissions, which errs on the slow side, but not an outage.
-        if (inFlight.removeIf(sent -> sent.last() <= upTo)
-                && millis - waitingSince < PathQuality.STALL_MILLIS) {
-            path.addSample((double) (millis - waitingSince));
-        }
-        waitingSince = millis;
-        consecutiveTimeouts = 0;
-        deadline = millis + resendTimeout();
-    }
+  private boolean maySend(Instant now) {
+    return inFlight.size() < settings.window()
+        && rateLimiter.left(now) > 0
+        && (settings.tier().isConnectorOrAuthority() || !quota.isExhausted(now));
+  }
 
-    private Batch batch(
-            Collection<StoredReport> reports, long epoch, List<StoredReport> batchReports) {
-        sentUpTo = batchReports.getLast().last();
-        var batch =
-                new Batch(
-                        epoch,
-                        reports.iterator().next().first(),
-                        batchReports.getFirst().first(),
-                        batchReports.stream().map(StoredReport::timestamped).toList());
-        inFlight.add(new InFlightBatch(batch, sentUpTo));
-        rateLimiter.take();
-        quota.spend(batch);
-        return batch;
-    }
+  private void clearInFlight() {
+    inFlight.forEach(sent -> quota.refund(sent.batch()));
+    inFlight.clear();
+    sentUpTo = 0;
+  }
 
-    private boolean maySend(Instant now) {
-        return inFlight.size() < settings.window()
-                && rateLimiter.left(now) > 0
-                && (settings.tier().isConnectorOrAuthority() || !quota.isExhausted(now));
-    }
+  private int batchCapacity() {
+    return settings.datagram() - ReportMessageCodec.BATCH_OVERHEAD;
+  }
 
-    private void clearInFlight() {
-        inFlight.forEach(sent -> quota.refund(sent.batch()));
-        inFlight.clear();
-        sentUpTo = 0;
-    }
-
-    private int batchCapacity() {
-        return settings.datagram() - ReportMessageCodec.BATCH_OVERHEAD;
-    }
-
-    private long resendTimeout() {
-        return Backoff.delayAfter(
-                Math.clamp(
-                        path.timeoutMillis(),
-                        settings.resendMin().toMillis(),
-                        settings.resendMax().toMillis()),
-                consecutiveTimeouts,
-                settings.resendMax().toMillis());
-    }
+  private long resendTimeout() {
+    return Backoff.delayAfter(
+        Math.clamp(
+            path.timeoutMillis(), settings.resendMin().toMillis(), settings.resendMax().toMillis()),
+        consecutiveTimeouts,
+        settings.resendMax().toMillis());
+  }
 }

@@ -15,74 +15,69 @@ import io.selvedge.wire.ReportCodec;
  * @param size the encoded size in bytes, on disk and in a datagram
  */
 record StoredReport(long first, TimestampedReport timestamped, int size) {
-    /** The approximate heap usage of a report in addition to its encoded size, in bytes. */
-    static final int OVERHEAD = 160;
+  /** The approximate heap usage of a report in addition to its encoded size, in bytes. */
+  static final int OVERHEAD = 160;
 
-    static StoredReport of(long first, TimestampedReport timestamped) {
-        return new StoredReport(first, timestamped, ReportCodec.encode(timestamped).size());
-    }
+  static StoredReport of(long first, TimestampedReport timestamped) {
+    return new StoredReport(first, timestamped, ReportCodec.encode(timestamped).size());
+  }
 
-    /** Returns the last sequence number that the report covers. */
-    long last() {
-        return first + timestamped.report().numbers() - 1;
-    }
+  /** Returns the last sequence number that the report covers. */
+  long last() {
+    return first + timestamped.report().numbers() - 1;
+  }
 
-    long cost() {
-        return (long) size + OVERHEAD;
-    }
+  long cost() {
+    return (long) size + OVERHEAD;
+  }
 
-    boolean isGap() {
-        return timestamped.report() instanceof LostReportsPlaceholder;
-    }
+  boolean isGap() {
+    return timestamped.report() instanceof LostReportsPlaceholder;
+  }
 
-    /** Returns a copy that starts at a different sequence number. */
-    StoredReport renumbered(long number) {
-        return new StoredReport(number, timestamped, size);
-    }
+  /** Returns a copy that starts at a different sequence number. */
+  StoredReport renumbered(long number) {
+    return new StoredReport(number, timestamped, size);
+  }
 
-    /** Returns the gap that replaces this report when it is dropped. */
-    StoredReport asGap() {
-        return isGap()
-                ? this
-                : of(
-                        first,
-                        withReport(
-                                new LostReportsPlaceholder(
-                                        LostReportsPlaceholder.LossCause.NO_ROOM,
-                                        1,
-                                        timestamped.hlc())));
-    }
+  /** Returns the gap that replaces this report when it is dropped. */
+  StoredReport asGap() {
+    return isGap()
+        ? this
+        : of(
+            first,
+            withReport(
+                new LostReportsPlaceholder(
+                    LostReportsPlaceholder.LossCause.NO_ROOM, 1, timestamped.hlc())));
+  }
 
-    /** Merges this gap with the directly following gap. */
-    StoredReport mergedWith(StoredReport next) {
-        var gap = (LostReportsPlaceholder) timestamped.report();
-        long numbers = gap.numbers() + next.timestamped.report().numbers();
-        return of(
-                first,
-                next.withReport(new LostReportsPlaceholder(gap.reason(), numbers, gap.since())));
-    }
+  /** Merges this gap with the directly following gap. */
+  StoredReport mergedWith(StoredReport next) {
+    var gap = (LostReportsPlaceholder) timestamped.report();
+    long numbers = gap.numbers() + next.timestamped.report().numbers();
+    return of(
+        first, next.withReport(new LostReportsPlaceholder(gap.reason(), numbers, gap.since())));
+  }
 
-    boolean canMergeWith(StoredReport next) {
-        return timestamped.report() instanceof LostReportsPlaceholder gap
-                && next.timestamped.report() instanceof LostReportsPlaceholder other
-                && gap.reason() == other.reason();
-    }
+  boolean canMergeWith(StoredReport next) {
+    return timestamped.report() instanceof LostReportsPlaceholder gap
+        && next.timestamped.report() instanceof LostReportsPlaceholder other
+        && gap.reason() == other.reason();
+  }
 
-    /**
-     * Returns the part of this gap after the given sequence number, which must be within the gap.
-     */
-    StoredReport remainderAfter(long number) {
-        var gap = (LostReportsPlaceholder) timestamped.report();
-        return of(
-                number + 1,
-                withReport(new LostReportsPlaceholder(gap.reason(), last() - number, gap.since())));
-    }
+  /** Returns the part of this gap after the given sequence number, which must be within the gap. */
+  StoredReport remainderAfter(long number) {
+    var gap = (LostReportsPlaceholder) timestamped.report();
+    return of(
+        number + 1,
+        withReport(new LostReportsPlaceholder(gap.reason(), last() - number, gap.since())));
+  }
 
-    HybridTimestamp hlc() {
-        return timestamped.hlc();
-    }
+  HybridTimestamp hlc() {
+    return timestamped.hlc();
+  }
 
-    private TimestampedReport withReport(Report report) {
-        return new TimestampedReport(timestamped.at(), timestamped.hlc(), report);
-    }
+  private TimestampedReport withReport(Report report) {
+    return new TimestampedReport(timestamped.at(), timestamped.hlc(), report);
+  }
 }

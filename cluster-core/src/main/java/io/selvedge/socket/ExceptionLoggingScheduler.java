@@ -11,16 +11,16 @@ import org.slf4j.LoggerFactory;
 
 /** A single-threaded scheduler that logs the exceptions of its tasks, which a future would hide. */
 public final class ExceptionLoggingScheduler extends ScheduledThreadPoolExecutor {
-    private static final Logger LOG = LoggerFactory.getLogger(ExceptionLoggingScheduler.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ExceptionLoggingScheduler.class);
 
-    public ExceptionLoggingScheduler(ThreadFactory threads) {
-        super(1, threads);
-    }
+  public ExceptionLoggingScheduler(ThreadFactory threads) {
+    super(1, threads);
+  }
 
-    @Override
-    protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-        if (task instanceof Future<?> future && future.state() == Future.State.FAILED) {
-            LOG.error("a scheduled task failed", future.exceptionNow());
-        }
+  @Override
+  protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
+    if (task instanceof Future<?> future && future.state() == Future.State.FAILED) {
+      LOG.error("a scheduled task failed", future.exceptionNow());
     }
+  }
 }

@@ -21,53 +21,53 @@ import java.time.Duration;
  * @param timeout the longest time to wait for each connect, write or read operation
  */
 public record LineClient(Path socket, Duration timeout) {
-    /** The maximum size in bytes of a response that is buffered in memory. */
-    public static final int MAX_RESPONSE_BYTES = 64 << 20;
+  /** The maximum size in bytes of a response that is buffered in memory. */
+  public static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-    private static final int BUFFER_SIZE = 64 * 1024;
+  private static final int BUFFER_SIZE = 64 * 1024;
 
-    /**
-     * Sends a request line and returns the complete response.
-     *
-     * @throws ConnectException if no server is listening on the socket
-     */
-    public byte[] request(String line) throws IOException {
-        var response = new ByteArrayOutputStream();
-        request(line, response, MAX_RESPONSE_BYTES);
-        return response.toByteArray();
-    }
+  /**
+   * Sends a request line and returns the complete response.
+   *
+   * @throws ConnectException if no server is listening on the socket
+   */
+  public byte[] request(String line) throws IOException {
+    var response = new ByteArrayOutputStream();
+    request(line, response, MAX_RESPONSE_BYTES);
+    return response.toByteArray();
+  }
 
-    /** Sends a request line and streams the response to the given output. */
-    public void request(String line, OutputStream response) throws IOException {
-        request(line, response, Long.MAX_VALUE);
-    }
+  /** Sends a request line and streams the response to the given output. */
+  public void request(String line, OutputStream response) throws IOException {
+    request(line, response, Long.MAX_VALUE);
+  }
 
-    private void request(String line, OutputStream response, long maxBytes) throws IOException {
-        try (var server =
-                new TimeoutConnection(SocketChannel.open(StandardProtocolFamily.UNIX), timeout)) {
-            connect(server);
-            server.write(StandardCharsets.UTF_8.encode(line.strip() + "\n"));
-            var buffer = ByteBuffer.allocate(BUFFER_SIZE);
-            long left = maxBytes;
-            while (server.read(buffer.clear()) >= 0) {
-                left -= buffer.position();
-                if (left < 0) {
-                    throw new IOException(
-                            "the response from %s exceeds %d bytes; request less data"
-                                    .formatted(socket, maxBytes));
-                }
-                response.write(buffer.array(), 0, buffer.position());
-            }
+  private void request(String line, OutputStream response, long maxBytes) throws IOException {
+    try (var server =
+        new TimeoutConnection(SocketChannel.open(StandardProtocolFamily.UNIX), timeout)) {
+      connect(server);
+      server.write(StandardCharsets.UTF_8.encode(line.strip() + "\n"));
+      var buffer = ByteBuffer.allocate(BUFFER_SIZE);
+      long left = maxBytes;
+      while (server.read(buffer.clear()) >= 0) {
+        left -= buffer.position();
+        if (left < 0) {
+          throw new IOException(
+              "the response from %s exceeds %d bytes; request less data"
+                  .formatted(socket, maxBytes));
         }
+        response.write(buffer.array(), 0, buffer.position());
+      }
     }
+  }
 
-    private void connect(TimeoutConnection server) throws IOException {
-        try {
-            server.withTimeout(() -> server.channel().connect(UnixDomainSocketAddress.of(socket)));
-        } catch (SocketException cause) {
-            var refused = new ConnectException(cause.getMessage());
-            refused.initCause(cause);
-            throw refused;
-        }
+  private void connect(TimeoutConnection server) throws IOException {
+    try {
+      server.withTimeout(() -> server.channel().connect(UnixDomainSocketAddress.of(socket)));
+    } catch (SocketException cause) {
+      var refused = new ConnectException(cause.getMessage());
+      refused.initCause(cause);
+      throw refused;
     }
+  }
 }

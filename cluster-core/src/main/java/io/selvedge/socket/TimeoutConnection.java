@@ -13,71 +13,69 @@ import java.util.concurrent.TimeUnit;
 
 /** A socket connection with a timeout on each blocking operation. */
 record TimeoutConnection(SocketChannel channel, Duration timeout) implements AutoCloseable {
-    /** A blocking I/O operation on the connection. */
-    @FunctionalInterface
-    interface Operation<T> {
-        T run() throws IOException;
-    }
+  /** A blocking I/O operation on the connection. */
+  @FunctionalInterface
+  interface Operation<T> {
+    T run() throws IOException;
+  }
 
-    /**
-     * Runs an operation with the timeout. A channel has no timeouts of its own, so on expiry the
-     * channel is closed, which wakes the blocked thread.
-     */
-    <T> T withTimeout(Operation<T> operation) throws IOException {
-        var timer = new CompletableFuture<Boolean>();
-        var _ =
-                timer.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                        .exceptionally(_ -> abort());
-        try {
-            return operation.run();
-        } catch (IOException cause) {
-            throw timer.isCompletedExceptionally() ? timeoutError(cause) : cause;
-        } finally {
-            timer.complete(true);
-        }
+  /**
+   * Runs an operation with the timeout. A channel has no timeouts of its own, so on expiry the
+   * channel is closed, which wakes the blocked thread.
+   */
+  <T> T withTimeout(Operation<T> operation) throws IOException {
+    var timer = new CompletableFuture<Boolean>();
+    var _ = timer.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS).exceptionally(_ -> abort());
+    try {
+      return operation.run();
+    } catch (IOException cause) {
+      throw timer.isCompletedExceptionally() ? timeoutError(cause) : cause;
+    } finally {
+      timer.complete(true);
     }
+  }
 
-    int read(ByteBuffer into) throws IOException {
-        return withTimeout(() -> channel.read(into));
+  int read(ByteBuffer into) throws IOException {
+    return withTimeout(() -> channel.read(into));
+  }
+
+  void write(ByteBuffer bytes) throws IOException {
+    while (bytes.hasRemaining()) {
+      withTimeout(() -> channel.write(bytes));
     }
+  }
 
-    void write(ByteBuffer bytes) throws IOException {
-        while (bytes.hasRemaining()) {
-            withTimeout(() -> channel.write(bytes));
-        }
+  OutputStream output() {
+    return new OutputStream() {
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] bytes, int from, int length) throws IOException {
+        TimeoutConnection.this.write(ByteBuffer.wrap(bytes, from, length));
+      }
+    };
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+  }
+
+  private boolean abort() {
+    try {
+      channel.close();
+    } catch (IOException _) {
+      // the channel is closed even if close() fails
     }
+    return false;
+  }
 
-    OutputStream output() {
-        return new OutputStream() {
-            @Override
-            public void write(int one) throws IOException {
-                write(new byte[] {(byte) one}, 0, 1);
-            }
-
-            @Override
-            public void write(byte[] bytes, int from, int length) throws IOException {
-                TimeoutConnection.this.write(ByteBuffer.wrap(bytes, from, length));
-            }
-        };
-    }
-
-    @Override
-    public void close() throws IOException {
-        channel.close();
-    }
-
-    private boolean abort() {
-        try {
-            channel.close();
-        } catch (IOException _) {
-            // the channel is closed even if close() fails
-        }
-        return false;
-    }
-
-    private IOException timeoutError(IOException cause) {
-        var error = new SocketTimeoutException("no response within " + timeout.toSeconds() + " s");
-        error.initCause(cause);
-        return error;
-    }
+  private IOException timeoutError(IOException cause) {
+    var error = new SocketTimeoutException("no response within " + timeout.toSeconds() + " s");
+    error.initCause(cause);
+    return error;
+  }
 }

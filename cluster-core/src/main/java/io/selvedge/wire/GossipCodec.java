@@ -27,266 +27,257 @@ import org.jspecify.annotations.Nullable;
  * encoded.
  */
 public final class GossipCodec {
-    private GossipCodec() {}
+  private GossipCodec() {}
 
-    /** The fields of a parsed datagram whose signature is not yet verified. */
-    public record Datagram(RecordPublicKey sender, Bytes signature, Bytes body) {}
+  /** The fields of a parsed datagram whose signature is not yet verified. */
+  public record Datagram(RecordPublicKey sender, Bytes signature, Bytes body) {}
 
-    public static Bytes encode(GossipMessage message) {
-        return Bytes.of(proto(message).toByteArray());
+  public static Bytes encode(GossipMessage message) {
+    return Bytes.of(proto(message).toByteArray());
+  }
+
+  /** Returns the encoded size of a message in bytes, without encoding it. */
+  public static int size(GossipMessage message) {
+    return EncodedMessageSize.of(message);
+  }
+
+  /**
+   * Returns whether an encoded message appears to be a summary, based on the protobuf tag in its
+   * first byte.
+   */
+  public static boolean looksLikeSummary(Bytes message) {
+    return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
+  }
+
+  public static GossipMessage decode(Bytes bytes) throws MalformedRecordException {
+    try {
+      var proto = GossipProto.parseFrom(bytes.toArray());
+      return switch (proto.getMessageCase()) {
+        case SUMMARY -> summary(proto.getSummary());
+        case AGREED ->
+            new GossipMessage.SummaryMatched(hash("agreed.digest", proto.getAgreed().getDigest()));
+        case INTERESTS -> interests(proto.getInterests());
+        case BUCKETS -> buckets(proto.getBuckets());
+        case DIGESTS -> digests(proto.getDigests());
+        case LISTING -> listing(proto.getListing());
+        case PUSH ->
+            new GossipMessage.Push(
+                proto.getPush().getRecordsList().stream()
+                    .map(ProtobufFieldConverter::bytes)
+                    .toList());
+        case PULL -> pull(proto.getPull());
+        case DETOUR -> new GossipMessage.RelayFallbackNotice();
+        case MESSAGE_NOT_SET ->
+            throw new MalformedRecordException("gossip", "unknown message type");
+      };
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("gossip", notProtobuf);
     }
+  }
 
-    /** Returns the encoded size of a message in bytes, without encoding it. */
-    public static int size(GossipMessage message) {
-        return EncodedMessageSize.of(message);
-    }
+  public static Bytes encode(Datagram datagram) {
+    return Bytes.of(
+        DatagramProto.newBuilder()
+            .setSender(ProtobufFieldConverter.string(datagram.sender().bytes()))
+            .setSignature(ProtobufFieldConverter.string(datagram.signature()))
+            .setBody(ProtobufFieldConverter.string(datagram.body()))
+            .build()
+            .toByteArray());
+  }
 
-    /**
-     * Returns whether an encoded message appears to be a summary, based on the protobuf tag in its
-     * first byte.
-     */
-    public static boolean looksLikeSummary(Bytes message) {
-        return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
+  public static Datagram decodeDatagram(Bytes bytes) throws MalformedRecordException {
+    try {
+      var proto = DatagramProto.parseFrom(bytes.toArray());
+      return new Datagram(
+          new RecordPublicKey(
+              ProtobufFieldConverter.bytes("datagram.sender", proto.getSender(), 32)),
+          ProtobufFieldConverter.bytes(
+              "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
+          ProtobufFieldConverter.bytes(proto.getBody()));
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("datagram", notProtobuf);
     }
+  }
 
-    public static GossipMessage decode(Bytes bytes) throws MalformedRecordException {
-        try {
-            var proto = GossipProto.parseFrom(bytes.toArray());
-            return switch (proto.getMessageCase()) {
-                case SUMMARY -> summary(proto.getSummary());
-                case AGREED ->
-                        new GossipMessage.SummaryMatched(
-                                hash("agreed.digest", proto.getAgreed().getDigest()));
-                case INTERESTS -> interests(proto.getInterests());
-                case BUCKETS -> buckets(proto.getBuckets());
-                case DIGESTS -> digests(proto.getDigests());
-                case LISTING -> listing(proto.getListing());
-                case PUSH ->
-                        new GossipMessage.Push(
-                                proto.getPush().getRecordsList().stream()
-                                        .map(ProtobufFieldConverter::bytes)
-                                        .toList());
-                case PULL -> pull(proto.getPull());
-                case DETOUR -> new GossipMessage.RelayFallbackNotice();
-                case MESSAGE_NOT_SET ->
-                        throw new MalformedRecordException("gossip", "unknown message type");
-            };
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("gossip", notProtobuf);
-        }
-    }
+  private static GossipProto proto(GossipMessage message) {
+    var proto = GossipProto.newBuilder();
+    return switch (message) {
+      case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
+      case GossipMessage.SummaryMatched(var digest) ->
+          proto
+              .setAgreed(AgreedProto.newBuilder().setDigest(ProtobufFieldConverter.string(digest)))
+              .build();
+      case GossipMessage.ReplicatedScopeList interests ->
+          proto.setInterests(interests(interests)).build();
+      case GossipMessage.BucketDigests buckets -> proto.setBuckets(buckets(buckets)).build();
+      case GossipMessage.ScopeDigests digests -> proto.setDigests(digests(digests)).build();
+      case GossipMessage.VersionListing listing -> proto.setListing(listing(listing)).build();
+      case GossipMessage.Push(var records) ->
+          proto
+              .setPush(
+                  PushProto.newBuilder()
+                      .addAllRecords(records.stream().map(ProtobufFieldConverter::string).toList()))
+              .build();
+      case GossipMessage.RelayFallbackNotice _ ->
+          proto.setDetour(DetourProto.getDefaultInstance()).build();
+      case GossipMessage.Pull(var scope, var slots) ->
+          proto
+              .setPull(
+                  PullProto.newBuilder()
+                      .setScope(scope.toString())
+                      .addAllSlots(slots.stream().map(ProtobufFieldConverter::string).toList()))
+              .build();
+    };
+  }
 
-    public static Bytes encode(Datagram datagram) {
-        return Bytes.of(
-                DatagramProto.newBuilder()
-                        .setSender(ProtobufFieldConverter.string(datagram.sender().bytes()))
-                        .setSignature(ProtobufFieldConverter.string(datagram.signature()))
-                        .setBody(ProtobufFieldConverter.string(datagram.body()))
-                        .build()
-                        .toByteArray());
-    }
+  private static SummaryProto summary(GossipMessage.Summary summary) {
+    return SummaryProto.newBuilder()
+        .setInterests(ProtobufFieldConverter.string(summary.interests()))
+        .setKnown(ProtobufFieldConverter.string(summary.known()))
+        .setDigest(ProtobufFieldConverter.string(summary.digest()))
+        .build();
+  }
 
-    public static Datagram decodeDatagram(Bytes bytes) throws MalformedRecordException {
-        try {
-            var proto = DatagramProto.parseFrom(bytes.toArray());
-            return new Datagram(
-                    new RecordPublicKey(
-                            ProtobufFieldConverter.bytes("datagram.sender", proto.getSender(), 32)),
-                    ProtobufFieldConverter.bytes(
-                            "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
-                    ProtobufFieldConverter.bytes(proto.getBody()));
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("datagram", notProtobuf);
-        }
-    }
+  private static GossipMessage summary(SummaryProto proto) throws MalformedRecordException {
+    var known = bound("summary.known", proto.getKnown(), GossipMessage.SHORT_SIZE);
+    return new GossipMessage.Summary(
+        ProtobufFieldConverter.bytes(
+            "summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
+        known == null ? Bytes.EMPTY : known,
+        hash("summary.digest", proto.getDigest()));
+  }
 
-    private static GossipProto proto(GossipMessage message) {
-        var proto = GossipProto.newBuilder();
-        return switch (message) {
-            case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
-            case GossipMessage.SummaryMatched(var digest) ->
-                    proto.setAgreed(
-                                    AgreedProto.newBuilder()
-                                            .setDigest(ProtobufFieldConverter.string(digest)))
-                            .build();
-            case GossipMessage.ReplicatedScopeList interests ->
-                    proto.setInterests(interests(interests)).build();
-            case GossipMessage.BucketDigests buckets -> proto.setBuckets(buckets(buckets)).build();
-            case GossipMessage.ScopeDigests digests -> proto.setDigests(digests(digests)).build();
-            case GossipMessage.VersionListing listing -> proto.setListing(listing(listing)).build();
-            case GossipMessage.Push(var records) ->
-                    proto.setPush(
-                                    PushProto.newBuilder()
-                                            .addAllRecords(
-                                                    records.stream()
-                                                            .map(ProtobufFieldConverter::string)
-                                                            .toList()))
-                            .build();
-            case GossipMessage.RelayFallbackNotice _ ->
-                    proto.setDetour(DetourProto.getDefaultInstance()).build();
-            case GossipMessage.Pull(var scope, var slots) ->
-                    proto.setPull(
-                                    PullProto.newBuilder()
-                                            .setScope(scope.toString())
-                                            .addAllSlots(
-                                                    slots.stream()
-                                                            .map(ProtobufFieldConverter::string)
-                                                            .toList()))
-                            .build();
-        };
-    }
+  private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {
+    return InterestsProto.newBuilder()
+        .setAll(interests.all())
+        .setWhole(ProtobufFieldConverter.string(interests.whole()))
+        .setAfter(bound(interests.after()))
+        .setUpTo(bound(interests.upTo()))
+        .setHashes(ProtobufFieldConverter.string(interests.hashes()))
+        .build();
+  }
 
-    private static SummaryProto summary(GossipMessage.Summary summary) {
-        return SummaryProto.newBuilder()
-                .setInterests(ProtobufFieldConverter.string(summary.interests()))
-                .setKnown(ProtobufFieldConverter.string(summary.known()))
-                .setDigest(ProtobufFieldConverter.string(summary.digest()))
-                .build();
-    }
+  private static GossipMessage interests(InterestsProto proto) throws MalformedRecordException {
+    return new GossipMessage.ReplicatedScopeList(
+        proto.getAll(),
+        ProtobufFieldConverter.bytes("interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
+        bound("interests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
+        bound("interests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
+        packed("interests.hashes", proto.getHashes()));
+  }
 
-    private static GossipMessage summary(SummaryProto proto) throws MalformedRecordException {
-        var known = bound("summary.known", proto.getKnown(), GossipMessage.SHORT_SIZE);
-        return new GossipMessage.Summary(
-                ProtobufFieldConverter.bytes(
-                        "summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
-                known == null ? Bytes.EMPTY : known,
-                hash("summary.digest", proto.getDigest()));
-    }
+  private static BucketsProto buckets(GossipMessage.BucketDigests buckets) {
+    var scope = buckets.scope();
+    return BucketsProto.newBuilder()
+        .setScope(scope == null ? "" : scope.toString())
+        .setBits(buckets.bits())
+        .setFirst(buckets.first())
+        .setDigests(ProtobufFieldConverter.string(buckets.digests()))
+        .build();
+  }
 
-    private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {
-        return InterestsProto.newBuilder()
-                .setAll(interests.all())
-                .setWhole(ProtobufFieldConverter.string(interests.whole()))
-                .setAfter(bound(interests.after()))
-                .setUpTo(bound(interests.upTo()))
-                .setHashes(ProtobufFieldConverter.string(interests.hashes()))
-                .build();
-    }
+  private static GossipMessage buckets(BucketsProto proto) throws MalformedRecordException {
+    int bits =
+        ProtobufFieldConverter.number(
+            "buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
+    var digests = packed("buckets.digests", proto.getDigests());
+    int last = (1 << bits) - digests.size() / GossipMessage.SHORT_SIZE;
+    return new GossipMessage.BucketDigests(
+        proto.getScope().isEmpty()
+            ? null
+            : ProtobufFieldConverter.scope("buckets.scope", proto.getScope()),
+        bits,
+        ProtobufFieldConverter.number("buckets.first", proto.getFirst(), 0, last),
+        digests);
+  }
 
-    private static GossipMessage interests(InterestsProto proto) throws MalformedRecordException {
-        return new GossipMessage.ReplicatedScopeList(
-                proto.getAll(),
-                ProtobufFieldConverter.bytes(
-                        "interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
-                bound("interests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
-                bound("interests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
-                packed("interests.hashes", proto.getHashes()));
+  private static DigestsProto digests(GossipMessage.ScopeDigests digests) {
+    var proto =
+        DigestsProto.newBuilder().setAfter(bound(digests.after())).setUpTo(bound(digests.upTo()));
+    for (var each : digests.scopes()) {
+      proto.addScopes(
+          ScopeDigestProto.newBuilder()
+              .setScope(each.scope().toString())
+              .setDigest(ProtobufFieldConverter.string(each.digest())));
     }
+    return proto.build();
+  }
 
-    private static BucketsProto buckets(GossipMessage.BucketDigests buckets) {
-        var scope = buckets.scope();
-        return BucketsProto.newBuilder()
-                .setScope(scope == null ? "" : scope.toString())
-                .setBits(buckets.bits())
-                .setFirst(buckets.first())
-                .setDigests(ProtobufFieldConverter.string(buckets.digests()))
-                .build();
-    }
+  private static GossipMessage digests(DigestsProto proto) throws MalformedRecordException {
+    return new GossipMessage.ScopeDigests(
+        bound("digests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
+        bound("digests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
+        ProtobufFieldConverter.list(
+            "digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
+  }
 
-    private static GossipMessage buckets(BucketsProto proto) throws MalformedRecordException {
-        int bits =
-                ProtobufFieldConverter.number(
-                        "buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
-        var digests = packed("buckets.digests", proto.getDigests());
-        int last = (1 << bits) - digests.size() / GossipMessage.SHORT_SIZE;
-        return new GossipMessage.BucketDigests(
-                proto.getScope().isEmpty()
-                        ? null
-                        : ProtobufFieldConverter.scope("buckets.scope", proto.getScope()),
-                bits,
-                ProtobufFieldConverter.number("buckets.first", proto.getFirst(), 0, last),
-                digests);
-    }
+  private static GossipMessage.ScopeDigest scopeDigest(String field, ScopeDigestProto proto)
+      throws MalformedRecordException {
+    return new GossipMessage.ScopeDigest(
+        ProtobufFieldConverter.scope(field + ".scope", proto.getScope()),
+        hash(field + ".digest", proto.getDigest()));
+  }
 
-    private static DigestsProto digests(GossipMessage.ScopeDigests digests) {
-        var proto =
-                DigestsProto.newBuilder()
-                        .setAfter(bound(digests.after()))
-                        .setUpTo(bound(digests.upTo()));
-        for (var each : digests.scopes()) {
-            proto.addScopes(
-                    ScopeDigestProto.newBuilder()
-                            .setScope(each.scope().toString())
-                            .setDigest(ProtobufFieldConverter.string(each.digest())));
-        }
-        return proto.build();
+  private static ListingProto listing(GossipMessage.VersionListing listing) {
+    var proto =
+        ListingProto.newBuilder()
+            .setScope(listing.scope().toString())
+            .setAfter(bound(listing.after()))
+            .setUpTo(bound(listing.upTo()));
+    for (var listed : listing.records()) {
+      proto.addRecords(
+          ListedRecordProto.newBuilder()
+              .setSlot(ProtobufFieldConverter.string(listed.slot()))
+              .setEpoch(listed.version().epoch())
+              .setSequence(listed.version().sequence())
+              .setHash(ProtobufFieldConverter.string(listed.hash())));
     }
+    return proto.build();
+  }
 
-    private static GossipMessage digests(DigestsProto proto) throws MalformedRecordException {
-        return new GossipMessage.ScopeDigests(
-                bound("digests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
-                bound("digests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
-                ProtobufFieldConverter.list(
-                        "digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
-    }
+  private static GossipMessage listing(ListingProto proto) throws MalformedRecordException {
+    return new GossipMessage.VersionListing(
+        ProtobufFieldConverter.scope("listing.scope", proto.getScope()),
+        bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
+        bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
+        ProtobufFieldConverter.list(
+            "listing.records", proto.getRecordsList(), GossipCodec::listed));
+  }
 
-    private static GossipMessage.ScopeDigest scopeDigest(String field, ScopeDigestProto proto)
-            throws MalformedRecordException {
-        return new GossipMessage.ScopeDigest(
-                ProtobufFieldConverter.scope(field + ".scope", proto.getScope()),
-                hash(field + ".digest", proto.getDigest()));
-    }
+  private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
+      throws MalformedRecordException {
+    return new GossipMessage.ListedRecord(
+        hash(field + ".slot", proto.getSlot()),
+        new RecordVersion(
+            ProtobufFieldConverter.count(field + ".epoch", proto.getEpoch()),
+            ProtobufFieldConverter.count(field + ".sequence", proto.getSequence())),
+        hash(field + ".hash", proto.getHash()));
+  }
 
-    private static ListingProto listing(GossipMessage.VersionListing listing) {
-        var proto =
-                ListingProto.newBuilder()
-                        .setScope(listing.scope().toString())
-                        .setAfter(bound(listing.after()))
-                        .setUpTo(bound(listing.upTo()));
-        for (var listed : listing.records()) {
-            proto.addRecords(
-                    ListedRecordProto.newBuilder()
-                            .setSlot(ProtobufFieldConverter.string(listed.slot()))
-                            .setEpoch(listed.version().epoch())
-                            .setSequence(listed.version().sequence())
-                            .setHash(ProtobufFieldConverter.string(listed.hash())));
-        }
-        return proto.build();
-    }
+  private static GossipMessage pull(PullProto proto) throws MalformedRecordException {
+    return new GossipMessage.Pull(
+        ProtobufFieldConverter.scope("pull.scope", proto.getScope()),
+        ProtobufFieldConverter.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
+  }
 
-    private static GossipMessage listing(ListingProto proto) throws MalformedRecordException {
-        return new GossipMessage.VersionListing(
-                ProtobufFieldConverter.scope("listing.scope", proto.getScope()),
-                bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
-                bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
-                ProtobufFieldConverter.list(
-                        "listing.records", proto.getRecordsList(), GossipCodec::listed));
-    }
+  private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
+    return ProtobufFieldConverter.bytes(field, value, GossipMessage.HASH_SIZE);
+  }
 
-    private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
-            throws MalformedRecordException {
-        return new GossipMessage.ListedRecord(
-                hash(field + ".slot", proto.getSlot()),
-                new RecordVersion(
-                        ProtobufFieldConverter.count(field + ".epoch", proto.getEpoch()),
-                        ProtobufFieldConverter.count(field + ".sequence", proto.getSequence())),
-                hash(field + ".hash", proto.getHash()));
+  private static Bytes packed(String field, ByteString value) throws MalformedRecordException {
+    if (value.size() % GossipMessage.SHORT_SIZE != 0) {
+      throw new MalformedRecordException(
+          field, "has an invalid length of %d bytes".formatted(value.size()));
     }
+    return ProtobufFieldConverter.bytes(value);
+  }
 
-    private static GossipMessage pull(PullProto proto) throws MalformedRecordException {
-        return new GossipMessage.Pull(
-                ProtobufFieldConverter.scope("pull.scope", proto.getScope()),
-                ProtobufFieldConverter.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
-    }
+  private static ByteString bound(@Nullable Bytes hash) {
+    return hash == null ? ByteString.EMPTY : ProtobufFieldConverter.string(hash);
+  }
 
-    private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
-        return ProtobufFieldConverter.bytes(field, value, GossipMessage.HASH_SIZE);
-    }
-
-    private static Bytes packed(String field, ByteString value) throws MalformedRecordException {
-        if (value.size() % GossipMessage.SHORT_SIZE != 0) {
-            throw new MalformedRecordException(
-                    field, "has an invalid length of %d bytes".formatted(value.size()));
-        }
-        return ProtobufFieldConverter.bytes(value);
-    }
-
-    private static ByteString bound(@Nullable Bytes hash) {
-        return hash == null ? ByteString.EMPTY : ProtobufFieldConverter.string(hash);
-    }
-
-    private static @Nullable Bytes bound(String field, ByteString value, int size)
-            throws MalformedRecordException {
-        return value.isEmpty() ? null : ProtobufFieldConverter.bytes(field, value, size);
-    }
+  private static @Nullable Bytes bound(String field, ByteString value, int size)
+      throws MalformedRecordException {
+    return value.isEmpty() ? null : ProtobufFieldConverter.bytes(field, value, size);
+  }
 }

@@ -32,232 +32,225 @@ import java.util.TreeMap;
  * labels and namespaces are interned, because thousands of pods repeat them.
  */
 public final class PolicyRecordCodec {
-    private PolicyRecordCodec() {}
+  private PolicyRecordCodec() {}
 
-    /** Encodes the content of a bucket. Empty content has an empty encoding. */
-    public static byte[] encode(PolicySnapshotBucket.Content content) {
-        var proto = PolicyContentProto.newBuilder();
-        new TreeMap<>(content.policies())
-                .values()
-                .forEach(policy -> proto.addPolicies(NetworkPolicyCodec.policy(policy)));
-        new TreeMap<>(content.namespaces())
-                .forEach((name, labels) ->
-                        proto.addNamespaces(
-                                NamespaceProto.newBuilder()
-                                        .setName(name)
-                                        .addAllLabels(pairs(labels))));
-        new TreeMap<>(content.pods()).values().forEach(pod -> proto.addPods(pod(pod)));
-        return proto.build().toByteArray();
+  /** Encodes the content of a bucket. Empty content has an empty encoding. */
+  public static byte[] encode(PolicySnapshotBucket.Content content) {
+    var proto = PolicyContentProto.newBuilder();
+    new TreeMap<>(content.policies())
+        .values()
+        .forEach(policy -> proto.addPolicies(NetworkPolicyCodec.policy(policy)));
+    new TreeMap<>(content.namespaces())
+        .forEach((name, labels) ->
+            proto.addNamespaces(
+                NamespaceProto.newBuilder().setName(name).addAllLabels(pairs(labels))));
+    new TreeMap<>(content.pods()).values().forEach(pod -> proto.addPods(pod(pod)));
+    return proto.build().toByteArray();
+  }
+
+  /** Decodes the concatenated data of a bucket's parts. */
+  public static PolicySnapshotBucket.Content decode(byte[] content)
+      throws MalformedRecordException {
+    PolicyContentProto proto;
+    try {
+      proto = PolicyContentProto.parseFrom(content);
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("bucket.data", notProtobuf);
     }
+    var policies = new HashMap<String, NetworkPolicy>();
+    for (var each : proto.getPoliciesList()) {
+      var policy = NetworkPolicyCodec.policy(each);
+      policies.put(policy.id(), policy);
+    }
+    var namespaces = new HashMap<String, SortedMap<String, String>>();
+    for (var each : proto.getNamespacesList()) {
+      namespaces.put(
+          each.getName().intern(),
+          Collections.unmodifiableSortedMap(labels("namespace.labels", each.getLabelsList())));
+    }
+    return new PolicySnapshotBucket.Content(policies, namespaces, pods(proto.getPodsList()));
+  }
 
-    /** Decodes the concatenated data of a bucket's parts. */
-    public static PolicySnapshotBucket.Content decode(byte[] content)
-            throws MalformedRecordException {
-        PolicyContentProto proto;
-        try {
-            proto = PolicyContentProto.parseFrom(content);
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("bucket.data", notProtobuf);
+  /** Returns an upper bound of the bytes that a pod adds to a record. */
+  public static int size(PodIdentity pod) {
+    return pod(pod).getSerializedSize() + 4;
+  }
+
+  /** Returns an upper bound of the bytes that an entry adds to a record. */
+  public static int size(PodAddresses.Entry entry) {
+    return entry(entry).getSerializedSize() + 4;
+  }
+
+  /** Returns whether other nodes can decode the entry. */
+  public static boolean isEncodable(PodAddresses.Entry entry) {
+    var single = new PodAddresses(List.of(entry));
+    try {
+      return single.equals(RecordCodec.payload(single.type(), RecordCodec.payload(single)));
+    } catch (MalformedRecordException malformed) {
+      return false;
+    }
+  }
+
+  static PolicyIndexProto index(PolicySnapshotIndex index) {
+    var proto =
+        PolicyIndexProto.newBuilder()
+            .setEnabled(index.enabled())
+            .setListsAllPods(index.listsAllPods())
+            .setPublishedAt(index.publishedAt());
+    index
+        .buckets()
+        .forEach((bucket, entry) ->
+            proto.addBuckets(
+                PolicyIndexEntryProto.newBuilder()
+                    .setBucket(bucket)
+                    .setParts(entry.parts())
+                    .setDigest(ProtobufFieldConverter.string(entry.digest()))));
+    return proto.build();
+  }
+
+  static Payload index(PolicyIndexProto proto) throws MalformedRecordException {
+    var buckets = new TreeMap<Integer, PolicySnapshotIndex.Entry>();
+    for (var each : proto.getBucketsList()) {
+      int bucket =
+          ProtobufFieldConverter.number(
+              "index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
+      int parts = ProtobufFieldConverter.number("index.parts", each.getParts(), 1, 0xffff);
+      var digest =
+          ProtobufFieldConverter.bytes(
+              "index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
+      if (buckets.put(bucket, new PolicySnapshotIndex.Entry(parts, digest)) != null) {
+        throw new MalformedRecordException("index.buckets", "lists " + bucket + " twice");
+      }
+    }
+    return new PolicySnapshotIndex(
+        proto.getEnabled(),
+        proto.getListsAllPods(),
+        ProtobufFieldConverter.count("index.published_at", proto.getPublishedAt()),
+        buckets);
+  }
+
+  static PolicyBucketProto bucket(PolicySnapshotBucket bucket) {
+    return PolicyBucketProto.newBuilder()
+        .setBucket(bucket.bucket())
+        .setPart(bucket.part())
+        .setData(ProtobufFieldConverter.string(bucket.data()))
+        .build();
+  }
+
+  static Payload bucket(PolicyBucketProto proto) throws MalformedRecordException {
+    return new PolicySnapshotBucket(
+        ProtobufFieldConverter.number(
+            "bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
+        ProtobufFieldConverter.number("bucket.part", proto.getPart(), 0, 0xffff),
+        ProtobufFieldConverter.bytes(proto.getData()));
+  }
+
+  static NodePodsProto nodePods(NodePods pods) {
+    return NodePodsProto.newBuilder()
+        .addAllPods(pods.pods().values().stream().map(PolicyRecordCodec::pod).toList())
+        .setPart(pods.part())
+        .setParts(pods.parts())
+        .build();
+  }
+
+  static Payload nodePods(NodePodsProto proto) throws MalformedRecordException {
+    return new NodePods(
+        pods(proto.getPodsList()),
+        ProtobufFieldConverter.number("pods.part", proto.getPart(), 0, NodePods.MAX_PARTS - 1),
+        ProtobufFieldConverter.number("pods.parts", proto.getParts(), 0, NodePods.MAX_PARTS));
+  }
+
+  static PodAddressesProto addresses(PodAddresses addresses) {
+    return PodAddressesProto.newBuilder()
+        .addAllEntries(addresses.entries().stream().map(PolicyRecordCodec::entry).toList())
+        .setPart(addresses.part())
+        .setParts(addresses.parts())
+        .setWithdrawn(addresses.withdrawn())
+        .build();
+  }
+
+  static Payload addresses(PodAddressesProto proto) throws MalformedRecordException {
+    var entries = new ArrayList<PodAddresses.Entry>();
+    for (var each : proto.getEntriesList()) {
+      entries.add(
+          new PodAddresses.Entry(
+              ProtobufFieldConverter.name("addresses.pod", each.getPod()),
+              ProtobufFieldConverter.text("addresses.uid", each.getUid()),
+              ProtobufFieldConverter.addresses("addresses.addresses", each.getAddressesList())));
+    }
+    int parts =
+        ProtobufFieldConverter.number(
+            "addresses.parts", proto.getParts(), 1, PodAddresses.MAX_PARTS);
+    int part = ProtobufFieldConverter.number("addresses.part", proto.getPart(), 0, parts - 1);
+    return new PodAddresses(entries, part, parts, proto.getWithdrawn());
+  }
+
+  private static PodAddressProto entry(PodAddresses.Entry entry) {
+    return PodAddressProto.newBuilder()
+        .setPod(entry.pod())
+        .setUid(entry.uid())
+        .addAllAddresses(ProtobufFieldConverter.addresses(entry.addresses()))
+        .build();
+  }
+
+  private static PodIdentityProto pod(PodIdentity pod) {
+    var proto =
+        PodIdentityProto.newBuilder()
+            .setNamespace(pod.namespace())
+            .setName(pod.name())
+            .setUid(pod.uid())
+            .addAllLabels(pairs(pod.labels()))
+            .addAllAddresses(ProtobufFieldConverter.addresses(pod.addresses()));
+    for (var port : pod.ports()) {
+      proto.addPorts(
+          NamedPortProto.newBuilder()
+              .setName(port.name())
+              .setProtocol(NetworkPolicyCodec.number(port.protocol()))
+              .setPort(port.port()));
+    }
+    return proto.build();
+  }
+
+  private static SortedMap<String, PodIdentity> pods(List<PodIdentityProto> protos)
+      throws MalformedRecordException {
+    var pods = new TreeMap<String, PodIdentity>();
+    for (var proto : protos) {
+      var ports = new ArrayList<PodIdentity.NamedPort>();
+      for (var port : proto.getPortsList()) {
+        var protocol = NetworkPolicyCodec.protocol(port.getProtocol());
+        int number = ProtobufFieldConverter.number("pod.ports.port", port.getPort(), 0, 0xffff);
+        if (protocol != null) {
+          ports.add(new PodIdentity.NamedPort(port.getName().intern(), protocol, number));
         }
-        var policies = new HashMap<String, NetworkPolicy>();
-        for (var each : proto.getPoliciesList()) {
-            var policy = NetworkPolicyCodec.policy(each);
-            policies.put(policy.id(), policy);
-        }
-        var namespaces = new HashMap<String, SortedMap<String, String>>();
-        for (var each : proto.getNamespacesList()) {
-            namespaces.put(
-                    each.getName().intern(),
-                    Collections.unmodifiableSortedMap(
-                            labels("namespace.labels", each.getLabelsList())));
-        }
-        return new PolicySnapshotBucket.Content(policies, namespaces, pods(proto.getPodsList()));
+      }
+      var pod =
+          new PodIdentity(
+              proto.getNamespace().intern(),
+              proto.getName(),
+              proto.getUid(),
+              labels("pod.labels", proto.getLabelsList()),
+              ports,
+              ProtobufFieldConverter.addresses("pod.addresses", proto.getAddressesList()));
+      pods.put(pod.id(), pod);
     }
+    return pods;
+  }
 
-    /** Returns an upper bound of the bytes that a pod adds to a record. */
-    public static int size(PodIdentity pod) {
-        return pod(pod).getSerializedSize() + 4;
-    }
+  private static List<String> pairs(SortedMap<String, String> labels) {
+    var pairs = new ArrayList<String>();
+    labels.forEach((key, value) -> Collections.addAll(pairs, key, value));
+    return pairs;
+  }
 
-    /** Returns an upper bound of the bytes that an entry adds to a record. */
-    public static int size(PodAddresses.Entry entry) {
-        return entry(entry).getSerializedSize() + 4;
+  private static SortedMap<String, String> labels(String field, List<String> pairs)
+      throws MalformedRecordException {
+    if (pairs.size() % 2 != 0) {
+      throw new MalformedRecordException(field, "has a label without a value");
     }
-
-    /** Returns whether other nodes can decode the entry. */
-    public static boolean isEncodable(PodAddresses.Entry entry) {
-        var single = new PodAddresses(List.of(entry));
-        try {
-            return single.equals(RecordCodec.payload(single.type(), RecordCodec.payload(single)));
-        } catch (MalformedRecordException malformed) {
-            return false;
-        }
+    var labels = new TreeMap<String, String>();
+    for (int i = 0; i < pairs.size(); i += 2) {
+      labels.put(pairs.get(i).intern(), pairs.get(i + 1).intern());
     }
-
-    static PolicyIndexProto index(PolicySnapshotIndex index) {
-        var proto =
-                PolicyIndexProto.newBuilder()
-                        .setEnabled(index.enabled())
-                        .setListsAllPods(index.listsAllPods())
-                        .setPublishedAt(index.publishedAt());
-        index.buckets()
-                .forEach((bucket, entry) ->
-                        proto.addBuckets(
-                                PolicyIndexEntryProto.newBuilder()
-                                        .setBucket(bucket)
-                                        .setParts(entry.parts())
-                                        .setDigest(ProtobufFieldConverter.string(entry.digest()))));
-        return proto.build();
-    }
-
-    static Payload index(PolicyIndexProto proto) throws MalformedRecordException {
-        var buckets = new TreeMap<Integer, PolicySnapshotIndex.Entry>();
-        for (var each : proto.getBucketsList()) {
-            int bucket =
-                    ProtobufFieldConverter.number(
-                            "index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
-            int parts = ProtobufFieldConverter.number("index.parts", each.getParts(), 1, 0xffff);
-            var digest =
-                    ProtobufFieldConverter.bytes(
-                            "index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
-            if (buckets.put(bucket, new PolicySnapshotIndex.Entry(parts, digest)) != null) {
-                throw new MalformedRecordException("index.buckets", "lists " + bucket + " twice");
-            }
-        }
-        return new PolicySnapshotIndex(
-                proto.getEnabled(),
-                proto.getListsAllPods(),
-                ProtobufFieldConverter.count("index.published_at", proto.getPublishedAt()),
-                buckets);
-    }
-
-    static PolicyBucketProto bucket(PolicySnapshotBucket bucket) {
-        return PolicyBucketProto.newBuilder()
-                .setBucket(bucket.bucket())
-                .setPart(bucket.part())
-                .setData(ProtobufFieldConverter.string(bucket.data()))
-                .build();
-    }
-
-    static Payload bucket(PolicyBucketProto proto) throws MalformedRecordException {
-        return new PolicySnapshotBucket(
-                ProtobufFieldConverter.number(
-                        "bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
-                ProtobufFieldConverter.number("bucket.part", proto.getPart(), 0, 0xffff),
-                ProtobufFieldConverter.bytes(proto.getData()));
-    }
-
-    static NodePodsProto nodePods(NodePods pods) {
-        return NodePodsProto.newBuilder()
-                .addAllPods(pods.pods().values().stream().map(PolicyRecordCodec::pod).toList())
-                .setPart(pods.part())
-                .setParts(pods.parts())
-                .build();
-    }
-
-    static Payload nodePods(NodePodsProto proto) throws MalformedRecordException {
-        return new NodePods(
-                pods(proto.getPodsList()),
-                ProtobufFieldConverter.number(
-                        "pods.part", proto.getPart(), 0, NodePods.MAX_PARTS - 1),
-                ProtobufFieldConverter.number(
-                        "pods.parts", proto.getParts(), 0, NodePods.MAX_PARTS));
-    }
-
-    static PodAddressesProto addresses(PodAddresses addresses) {
-        return PodAddressesProto.newBuilder()
-                .addAllEntries(addresses.entries().stream().map(PolicyRecordCodec::entry).toList())
-                .setPart(addresses.part())
-                .setParts(addresses.parts())
-                .setWithdrawn(addresses.withdrawn())
-                .build();
-    }
-
-    static Payload addresses(PodAddressesProto proto) throws MalformedRecordException {
-        var entries = new ArrayList<PodAddresses.Entry>();
-        for (var each : proto.getEntriesList()) {
-            entries.add(
-                    new PodAddresses.Entry(
-                            ProtobufFieldConverter.name("addresses.pod", each.getPod()),
-                            ProtobufFieldConverter.text("addresses.uid", each.getUid()),
-                            ProtobufFieldConverter.addresses(
-                                    "addresses.addresses", each.getAddressesList())));
-        }
-        int parts =
-                ProtobufFieldConverter.number(
-                        "addresses.parts", proto.getParts(), 1, PodAddresses.MAX_PARTS);
-        int part = ProtobufFieldConverter.number("addresses.part", proto.getPart(), 0, parts - 1);
-        return new PodAddresses(entries, part, parts, proto.getWithdrawn());
-    }
-
-    private static PodAddressProto entry(PodAddresses.Entry entry) {
-        return PodAddressProto.newBuilder()
-                .setPod(entry.pod())
-                .setUid(entry.uid())
-                .addAllAddresses(ProtobufFieldConverter.addresses(entry.addresses()))
-                .build();
-    }
-
-    private static PodIdentityProto pod(PodIdentity pod) {
-        var proto =
-                PodIdentityProto.newBuilder()
-                        .setNamespace(pod.namespace())
-                        .setName(pod.name())
-                        .setUid(pod.uid())
-                        .addAllLabels(pairs(pod.labels()))
-                        .addAllAddresses(ProtobufFieldConverter.addresses(pod.addresses()));
-        for (var port : pod.ports()) {
-            proto.addPorts(
-                    NamedPortProto.newBuilder()
-                            .setName(port.name())
-                            .setProtocol(NetworkPolicyCodec.number(port.protocol()))
-                            .setPort(port.port()));
-        }
-        return proto.build();
-    }
-
-    private static SortedMap<String, PodIdentity> pods(List<PodIdentityProto> protos)
-            throws MalformedRecordException {
-        var pods = new TreeMap<String, PodIdentity>();
-        for (var proto : protos) {
-            var ports = new ArrayList<PodIdentity.NamedPort>();
-            for (var port : proto.getPortsList()) {
-                var protocol = NetworkPolicyCodec.protocol(port.getProtocol());
-                int number =
-                        ProtobufFieldConverter.number("pod.ports.port", port.getPort(), 0, 0xffff);
-                if (protocol != null) {
-                    ports.add(new PodIdentity.NamedPort(port.getName().intern(), protocol, number));
-                }
-            }
-            var pod =
-                    new PodIdentity(
-                            proto.getNamespace().intern(),
-                            proto.getName(),
-                            proto.getUid(),
-                            labels("pod.labels", proto.getLabelsList()),
-                            ports,
-                            ProtobufFieldConverter.addresses(
-                                    "pod.addresses", proto.getAddressesList()));
-            pods.put(pod.id(), pod);
-        }
-        return pods;
-    }
-
-    private static List<String> pairs(SortedMap<String, String> labels) {
-        var pairs = new ArrayList<String>();
-        labels.forEach((key, value) -> Collections.addAll(pairs, key, value));
-        return pairs;
-    }
-
-    private static SortedMap<String, String> labels(String field, List<String> pairs)
-            throws MalformedRecordException {
-        if (pairs.size() % 2 != 0) {
-            throw new MalformedRecordException(field, "has a label without a value");
-        }
-        var labels = new TreeMap<String, String>();
-        for (int i = 0; i < pairs.size(); i += 2) {
-            labels.put(pairs.get(i).intern(), pairs.get(i + 1).intern());
-        }
-        return labels;
-    }
+    return labels;
+  }
 }

@@ -20,120 +20,114 @@ import org.jspecify.annotations.Nullable;
  * forwarded byte for byte. Unknown fields outside the signed body are dropped.
  */
 public final class RecordCodec {
-    /** The maximum size of a record in bytes, including its signature and framing. */
-    public static final int RECORD_SIZE_MAX = 16 * 1024;
+  /** The maximum size of a record in bytes, including its signature and framing. */
+  public static final int RECORD_SIZE_MAX = 16 * 1024;
 
-    /** The size of an Ed25519 signature in bytes (RFC 8032). */
-    public static final int SIGNATURE_SIZE = 64;
+  /** The size of an Ed25519 signature in bytes (RFC 8032). */
+  public static final int SIGNATURE_SIZE = 64;
 
-    private RecordCodec() {}
+  private RecordCodec() {}
 
-    /**
-     * The fields of a parsed record.
-     *
-     * @param body the signed bytes, exactly as they were received
-     */
-    public record ParsedFields(RecordHeader header, Bytes payload, Bytes body, Bytes signature) {}
+  /**
+   * The fields of a parsed record.
+   *
+   * @param body the signed bytes, exactly as they were received
+   */
+  public record ParsedFields(RecordHeader header, Bytes payload, Bytes body, Bytes signature) {}
 
-    /** Encodes a header and payload as the record body, which is the input to the signature. */
-    public static Bytes body(RecordHeader header, Bytes payload) {
-        var head =
-                HeaderProto.newBuilder()
-                        .setType(header.type().number())
-                        .setSubject(header.subject().toString())
-                        .setWriter(ProtobufFieldConverter.string(header.writer().bytes()))
-                        .setScope(header.scope().toString())
-                        .setEpoch(header.version().epoch())
-                        .setSequence(header.version().sequence())
-                        .setPublication(header.publication());
-        var body =
-                RecordBodyProto.newBuilder()
-                        .setHeader(head)
-                        .setPayload(ProtobufFieldConverter.string(payload));
-        return Bytes.of(body.build().toByteArray());
+  /** Encodes a header and payload as the record body, which is the input to the signature. */
+  public static Bytes body(RecordHeader header, Bytes payload) {
+    var head =
+        HeaderProto.newBuilder()
+            .setType(header.type().number())
+            .setSubject(header.subject().toString())
+            .setWriter(ProtobufFieldConverter.string(header.writer().bytes()))
+            .setScope(header.scope().toString())
+            .setEpoch(header.version().epoch())
+            .setSequence(header.version().sequence())
+            .setPublication(header.publication());
+    var body =
+        RecordBodyProto.newBuilder()
+            .setHeader(head)
+            .setPayload(ProtobufFieldConverter.string(payload));
+    return Bytes.of(body.build().toByteArray());
+  }
+
+  /** Encodes a body and its signature as a record, as it is sent on the wire and stored on disk. */
+  public static Bytes record(Bytes body, Bytes signature) {
+    return Bytes.of(
+        SignedRecordProto.newBuilder()
+            .setBody(ProtobufFieldConverter.string(body))
+            .setSignature(ProtobufFieldConverter.string(signature))
+            .build()
+            .toByteArray());
+  }
+
+  /**
+   * Parses an encoded record without verifying its signature.
+   *
+   * @throws MalformedRecordException if the record is larger than {@link #RECORD_SIZE_MAX} or has
+   *     an invalid field
+   */
+  public static ParsedFields parse(Bytes record) throws MalformedRecordException {
+    if (record.size() > RECORD_SIZE_MAX) {
+      throw new MalformedRecordException(
+          "record", "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
     }
-
-    /**
-     * Encodes a body and its signature as a record, as it is sent on the wire and stored on disk.
-     */
-    public static Bytes record(Bytes body, Bytes signature) {
-        return Bytes.of(
-                SignedRecordProto.newBuilder()
-                        .setBody(ProtobufFieldConverter.string(body))
-                        .setSignature(ProtobufFieldConverter.string(signature))
-                        .build()
-                        .toByteArray());
+    try {
+      var signed = SignedRecordProto.parseFrom(record.toArray());
+      var signature =
+          ProtobufFieldConverter.bytes("signature", signed.getSignature(), SIGNATURE_SIZE);
+      var body = RecordBodyProto.parseFrom(signed.getBody());
+      return new ParsedFields(
+          header(body.getHeader()),
+          ProtobufFieldConverter.bytes(body.getPayload()),
+          ProtobufFieldConverter.bytes(signed.getBody()),
+          signature);
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("record", notProtobuf);
     }
+  }
 
-    /**
-     * Parses an encoded record without verifying its signature.
-     *
-     * @throws MalformedRecordException if the record is larger than {@link #RECORD_SIZE_MAX} or has
-     *     an invalid field
-     */
-    public static ParsedFields parse(Bytes record) throws MalformedRecordException {
-        if (record.size() > RECORD_SIZE_MAX) {
-            throw new MalformedRecordException(
-                    "record",
-                    "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
-        }
-        try {
-            var signed = SignedRecordProto.parseFrom(record.toArray());
-            var signature =
-                    ProtobufFieldConverter.bytes(
-                            "signature", signed.getSignature(), SIGNATURE_SIZE);
-            var body = RecordBodyProto.parseFrom(signed.getBody());
-            return new ParsedFields(
-                    header(body.getHeader()),
-                    ProtobufFieldConverter.bytes(body.getPayload()),
-                    ProtobufFieldConverter.bytes(signed.getBody()),
-                    signature);
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("record", notProtobuf);
-        }
-    }
+  public static Bytes payload(Payload payload) {
+    return PayloadCodec.encode(payload);
+  }
 
-    public static Bytes payload(Payload payload) {
-        return PayloadCodec.encode(payload);
+  /** Decodes a payload. Returns null if the record type is unknown to this version. */
+  public static @Nullable Payload payload(RecordType type, Bytes payload)
+      throws MalformedRecordException {
+    try {
+      return PayloadCodec.decode(type, payload.toArray());
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("payload", notProtobuf);
     }
+  }
 
-    /** Decodes a payload. Returns null if the record type is unknown to this version. */
-    public static @Nullable Payload payload(RecordType type, Bytes payload)
-            throws MalformedRecordException {
-        try {
-            return PayloadCodec.decode(type, payload.toArray());
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("payload", notProtobuf);
-        }
+  /**
+   * Decodes the payload inside a record body. Returns null if the record type is unknown to this
+   * version.
+   */
+  public static @Nullable Payload payloadOf(RecordType type, Bytes body)
+      throws MalformedRecordException {
+    try {
+      return PayloadCodec.decode(
+          type, RecordBodyProto.parseFrom(body.toArray()).getPayload().toByteArray());
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException("payload", notProtobuf);
     }
+  }
 
-    /**
-     * Decodes the payload inside a record body. Returns null if the record type is unknown to this
-     * version.
-     */
-    public static @Nullable Payload payloadOf(RecordType type, Bytes body)
-            throws MalformedRecordException {
-        try {
-            return PayloadCodec.decode(
-                    type, RecordBodyProto.parseFrom(body.toArray()).getPayload().toByteArray());
-        } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecordException("payload", notProtobuf);
-        }
-    }
-
-    private static RecordHeader header(HeaderProto header) throws MalformedRecordException {
-        int type =
-                ProtobufFieldConverter.number(
-                        "header.type", header.getType(), 1, Integer.MAX_VALUE);
-        var writer = ProtobufFieldConverter.bytes("header.writer", header.getWriter(), 32);
-        return new RecordHeader(
-                new RecordType(type),
-                ProtobufFieldConverter.subject("header.subject", header.getSubject()),
-                new RecordPublicKey(writer),
-                ProtobufFieldConverter.scope("header.scope", header.getScope()),
-                new RecordVersion(
-                        ProtobufFieldConverter.count("header.epoch", header.getEpoch()),
-                        ProtobufFieldConverter.count("header.sequence", header.getSequence())),
-                ProtobufFieldConverter.count("header.publication", header.getPublication()));
-    }
+  private static RecordHeader header(HeaderProto header) throws MalformedRecordException {
+    int type = ProtobufFieldConverter.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
+    var writer = ProtobufFieldConverter.bytes("header.writer", header.getWriter(), 32);
+    return new RecordHeader(
+        new RecordType(type),
+        ProtobufFieldConverter.subject("header.subject", header.getSubject()),
+        new RecordPublicKey(writer),
+        ProtobufFieldConverter.scope("header.scope", header.getScope()),
+        new RecordVersion(
+            ProtobufFieldConverter.count("header.epoch", header.getEpoch()),
+            ProtobufFieldConverter.count("header.sequence", header.getSequence())),
+        ProtobufFieldConverter.count("header.publication", header.getPublication()));
+  }
 }

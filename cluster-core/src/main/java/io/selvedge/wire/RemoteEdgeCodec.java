@@ -12,51 +12,44 @@ import io.selvedge.wire.proto.RemoteEdgeTunnelsProto;
 
 /** Encodes and decodes the record payloads for direct tunnels between clusters. */
 final class RemoteEdgeCodec {
-    private RemoteEdgeCodec() {}
+  private RemoteEdgeCodec() {}
 
-    static ExportedEdgeProto edge(ExportedEdge edge) {
-        var proto =
-                ExportedEdgeProto.newBuilder()
-                        .setName(edge.name())
-                        .addAllPublicAddresses(
-                                ProtobufFieldConverter.addresses(edge.publicAddresses()))
-                        .setPublicPort(edge.publicPort());
-        if (edge.ikeKey() != null) {
-            proto.setIkeKey(ProtobufFieldConverter.string(edge.ikeKey().spki()));
-        }
-        if (edge.mapping() != null) {
-            proto.setMapping(PayloadCodec.mapping(edge.mapping()));
-        }
-        return proto.build();
+  static ExportedEdgeProto edge(ExportedEdge edge) {
+    var proto =
+        ExportedEdgeProto.newBuilder()
+            .setName(edge.name())
+            .addAllPublicAddresses(ProtobufFieldConverter.addresses(edge.publicAddresses()))
+            .setPublicPort(edge.publicPort());
+    if (edge.ikeKey() != null) {
+      proto.setIkeKey(ProtobufFieldConverter.string(edge.ikeKey().spki()));
     }
+    if (edge.mapping() != null) {
+      proto.setMapping(PayloadCodec.mapping(edge.mapping()));
+    }
+    return proto.build();
+  }
 
-    static Payload edge(ExportedEdgeProto proto) throws MalformedRecordException {
-        var name = ProtobufFieldConverter.name("edge.name", proto.getName());
-        var addresses =
-                ProtobufFieldConverter.addresses(
-                        "edge.public_addresses", proto.getPublicAddressesList());
-        int port =
-                ProtobufFieldConverter.number("edge.public_port", proto.getPublicPort(), 0, 0xffff);
-        var mapping = proto.hasMapping() ? PayloadCodec.mapping(proto.getMapping()) : null;
-        var key = ProtobufFieldConverter.bytes(proto.getIkeKey());
-        return ProtobufFieldConverter.checked(
-                "edge",
-                () ->
-                        new ExportedEdge(
-                                name,
-                                key.size() == 0 ? null : new IkeKey(key),
-                                addresses,
-                                port,
-                                mapping));
-    }
+  static Payload edge(ExportedEdgeProto proto) throws MalformedRecordException {
+    var name = ProtobufFieldConverter.name("edge.name", proto.getName());
+    var addresses =
+        ProtobufFieldConverter.addresses("edge.public_addresses", proto.getPublicAddressesList());
+    int port = ProtobufFieldConverter.number("edge.public_port", proto.getPublicPort(), 0, 0xffff);
+    var mapping = proto.hasMapping() ? PayloadCodec.mapping(proto.getMapping()) : null;
+    var key = ProtobufFieldConverter.bytes(proto.getIkeKey());
+    return ProtobufFieldConverter.checked(
+        "edge",
+        () ->
+            new ExportedEdge(
+                name, key.size() == 0 ? null : new IkeKey(key), addresses, port, mapping));
+  }
 
-    static RemoteEdgeTunnelsProto tunnels(RemoteEdgeTunnels tunnels) {
-        return RemoteEdgeTunnelsProto.newBuilder().addAllDirect(Texts.of(tunnels.direct())).build();
-    }
+  static RemoteEdgeTunnelsProto tunnels(RemoteEdgeTunnels tunnels) {
+    return RemoteEdgeTunnelsProto.newBuilder().addAllDirect(Texts.of(tunnels.direct())).build();
+  }
 
-    static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {
-        return new RemoteEdgeTunnels(
-                ProtobufFieldConverter.set(
-                        "tunnels.direct", proto.getDirectList(), ProtobufFieldConverter::subject));
-    }
+  static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {
+    return new RemoteEdgeTunnels(
+        ProtobufFieldConverter.set(
+            "tunnels.direct", proto.getDirectList(), ProtobufFieldConverter::subject));
+  }
 }

@@ -23,6 +23,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 3, time = 400, timeUnit = TimeUnit.MILLISECONDS)
 @Measurement(iterations = 5, time = 400, timeUnit = TimeUnit.MILLISECONDS)
 @Fork(
-        value = 1,
-        jvmArgsAppend = {"-Xmx1500m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"})
+    value = 1,
+    jvmArgsAppend = {"-Xmx1500m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"})
 public abstract class BenchmarkBase {}

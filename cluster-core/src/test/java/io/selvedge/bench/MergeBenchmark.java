@@ -10,28 +10,28 @@ import org.openjdk.jmh.annotations.Benchmark;
  * Measures the cost of merging an already verified record, on an edge in a Community of 100 nodes.
  */
 public class MergeBenchmark extends BenchmarkBase {
-    private final EdgeRecords store = new EdgeRecords(new LargeFabric(10_000, 100));
-    private final SignedRecord old = store.next();
-    private final SignedRecord known = store.next();
+  private final EdgeRecords store = new EdgeRecords(new LargeFabric(10_000, 100));
+  private final SignedRecord old = store.next();
+  private final SignedRecord known = store.next();
 
-    public MergeBenchmark() {
-        store.records().merge(old);
-        store.records().merge(known);
-    }
+  public MergeBenchmark() {
+    store.records().merge(old);
+    store.records().merge(known);
+  }
 
-    @Benchmark
-    public MergeResult newVersion() {
-        var next = store.next();
-        return store.records().merge(next);
-    }
+  @Benchmark
+  public MergeResult newVersion() {
+    var next = store.next();
+    return store.records().merge(next);
+  }
 
-    @Benchmark
-    public MergeResult knownVersion() {
-        return store.records().merge(known);
-    }
+  @Benchmark
+  public MergeResult knownVersion() {
+    return store.records().merge(known);
+  }
 
-    @Benchmark
-    public MergeResult outdatedVersion() {
-        return store.records().merge(old);
-    }
+  @Benchmark
+  public MergeResult outdatedVersion() {
+    return store.records().merge(old);
+  }
 }

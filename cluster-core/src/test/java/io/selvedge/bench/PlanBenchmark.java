@@ -14,83 +14,73 @@ import org.openjdk.jmh.annotations.Setup;
 
 /** Measures the cost of planning in a fabric of, by default, 10,000 edges in Communities of 100. */
 public class PlanBenchmark extends BenchmarkBase {
-    static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    true,
-                    false,
-                    List.of());
+  static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
 
-    /**
-     * The node that plans: an edge with only its own scopes, an edge with all records, or the
-     * connector.
-     */
-    public enum NodeKind {
-        EDGE,
-        EDGE_OF_ALL,
-        CONNECTOR
-    }
+  /**
+   * The node that plans: an edge with only its own scopes, an edge with all records, or the
+   * connector.
+   */
+  public enum NodeKind {
+    EDGE,
+    EDGE_OF_ALL,
+    CONNECTOR
+  }
 
-    @Param public NodeKind kind = NodeKind.EDGE;
+  @Param public NodeKind kind = NodeKind.EDGE;
 
-    /** The number of edges in the fabric, a multiple of {@link #community}. */
-    @Param("10000")
-    public int edges = 10_000;
+  /** The number of edges in the fabric, a multiple of {@link #community}. */
+  @Param("10000")
+  public int edges = 10_000;
 
-    /** The number of edges in each Community. */
-    @Param("100")
-    public int community = 100;
+  /** The number of edges in each Community. */
+  @Param("100")
+  public int community = 100;
 
-    private LargeFabric fabric = new LargeFabric(edges, community);
-    private View view = fabric.edgeView();
-    private IncrementalPlanner planner = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
-    private long sequence = 1;
+  private LargeFabric fabric = new LargeFabric(edges, community);
+  private View view = fabric.edgeView();
+  private IncrementalPlanner planner = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
+  private long sequence = 1;
 
-    @Setup
-    public void setUp() {
-        fabric = new LargeFabric(edges, community);
-        view = kind == NodeKind.EDGE ? fabric.edgeView() : fabric.connectorView();
-        planner = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
-        planner.next(view);
-    }
+  @Setup
+  public void setUp() {
+    fabric = new LargeFabric(edges, community);
+    view = kind == NodeKind.EDGE ? fabric.edgeView() : fabric.connectorView();
+    planner = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
+    planner.next(view);
+  }
 
-    private int number() {
-        return kind == NodeKind.CONNECTOR ? 0 : 1;
-    }
+  private int number() {
+    return kind == NodeKind.CONNECTOR ? 0 : 1;
+  }
 
-    @Benchmark
-    public Plan full() {
-        return Planner.plan(LargeFabric.subject(number()), view, DEFAULTS);
-    }
+  @Benchmark
+  public Plan full() {
+    return Planner.plan(LargeFabric.subject(number()), view, DEFAULTS);
+  }
 
-    @Benchmark
-    public Plan afterAnEndpointMoved() {
-        view = view.update(fabric.moved(2, ++sequence));
-        return planner.next(view);
-    }
+  @Benchmark
+  public Plan afterAnEndpointMoved() {
+    view = view.update(fabric.moved(2, ++sequence));
+    return planner.next(view);
+  }
 
-    @Benchmark
-    public Plan afterAGrantChanged() {
-        view = view.update(fabric.granted(2, ++sequence));
-        return planner.next(view);
-    }
+  @Benchmark
+  public Plan afterAGrantChanged() {
+    view = view.update(fabric.granted(2, ++sequence));
+    return planner.next(view);
+  }
 
-    @Benchmark
-    public Plan afterANodeWasAddedOrRemoved() {
-        view = view.update(fabric.addedOrRemoved(2, ++sequence));
-        return planner.next(view);
-    }
+  @Benchmark
+  public Plan afterANodeWasAddedOrRemoved() {
+    view = view.update(fabric.addedOrRemoved(2, ++sequence));
+    return planner.next(view);
+  }
 
-    @Benchmark
-    public Plan afterACommunityChanged() {
-        view = view.update(fabric.regrouped(++sequence));
-        return planner.next(view);
-    }
+  @Benchmark
+  public Plan afterACommunityChanged() {
+    view = view.update(fabric.regrouped(++sequence));
+    return planner.next(view);
+  }
 }

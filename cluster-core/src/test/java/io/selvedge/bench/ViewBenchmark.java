@@ -14,50 +14,48 @@ import org.openjdk.jmh.annotations.Setup;
  * Communities of 100.
  */
 public class ViewBenchmark extends BenchmarkBase {
-    /**
-     * The node that derives the view. An edge stores 103 scopes, and the connector stores 10,102.
-     */
-    public enum NodeKind {
-        EDGE,
-        CONNECTOR
-    }
+  /** The node that derives the view. An edge stores 103 scopes, and the connector stores 10,102. */
+  public enum NodeKind {
+    EDGE,
+    CONNECTOR
+  }
 
-    @Param public NodeKind kind = NodeKind.EDGE;
+  @Param public NodeKind kind = NodeKind.EDGE;
 
-    /** The number of edges in the fabric, a multiple of {@link #community}. */
-    @Param("10000")
-    public int edges = 10_000;
+  /** The number of edges in the fabric, a multiple of {@link #community}. */
+  @Param("10000")
+  public int edges = 10_000;
 
-    /** The number of edges in each Community. */
-    @Param("100")
-    public int community = 100;
+  /** The number of edges in each Community. */
+  @Param("100")
+  public int community = 100;
 
-    private LargeFabric fabric = new LargeFabric(edges, community);
-    private List<DecodedRecord> records = List.of();
-    private View view = fabric.edgeView();
-    private long sequence = 1;
+  private LargeFabric fabric = new LargeFabric(edges, community);
+  private List<DecodedRecord> records = List.of();
+  private View view = fabric.edgeView();
+  private long sequence = 1;
 
-    @Setup
-    public void setUp() {
-        fabric = new LargeFabric(edges, community);
-        records = kind == NodeKind.EDGE ? fabric.edgeRecords() : fabric.records();
-        view = full();
-    }
+  @Setup
+  public void setUp() {
+    fabric = new LargeFabric(edges, community);
+    records = kind == NodeKind.EDGE ? fabric.edgeRecords() : fabric.records();
+    view = full();
+  }
 
-    @Benchmark
-    public View full() {
-        return View.of(records, LargeFabric.AUTHORITY);
-    }
+  @Benchmark
+  public View full() {
+    return View.of(records, LargeFabric.AUTHORITY);
+  }
 
-    @Benchmark
-    public View afterAnEndpointMoved() {
-        view = view.update(fabric.moved(2, ++sequence));
-        return view;
-    }
+  @Benchmark
+  public View afterAnEndpointMoved() {
+    view = view.update(fabric.moved(2, ++sequence));
+    return view;
+  }
 
-    @Benchmark
-    public View afterAGrantChanged() {
-        view = view.update(fabric.granted(2, ++sequence));
-        return view;
-    }
+  @Benchmark
+  public View afterAGrantChanged() {
+    view = view.update(fabric.granted(2, ++sequence));
+    return view;
+  }
 }

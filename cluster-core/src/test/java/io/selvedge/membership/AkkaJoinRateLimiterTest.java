@@ -20,56 +20,55 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AkkaJoinRateLimiterTest {
-    private final AkkaJoinRateLimiter limiter = new AkkaJoinRateLimiter();
+  private final AkkaJoinRateLimiter limiter = new AkkaJoinRateLimiter();
 
-    @Test
-    void limitsJoinRequestsPerNode() {
-        assertThat(allowed("100.71.0.12", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
-        assertThat(allowed("100.71.0.13", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
-        assertThat(allowed("100.71.0.12", 2)).isEqualTo(2);
-        assertThat(allowed("100.71.0.12", 1_000)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
+  @Test
+  void limitsJoinRequestsPerNode() {
+    assertThat(allowed("100.71.0.12", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
+    assertThat(allowed("100.71.0.13", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
+    assertThat(allowed("100.71.0.12", 2)).isEqualTo(2);
+    assertThat(allowed("100.71.0.12", 1_000)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
+  }
+
+  @Test
+  void exemptsCloudNodes() {
+    var cloud = IpAddress.parse("fd71::11");
+    limiter.exempt(List.of(cloud));
+    assertThat(allowed(AkkaAddressConverter.of(cloud), 0)).isEqualTo(100);
+  }
+
+  @Test
+  void limitsJoinRequestsToClusterDaemon() {
+    var config =
+        ConfigFactory.parseString(
+                "akka { actor { provider = cluster, typed.library-extensions = [] },"
+                    + " remote.artery.canonical { hostname = 127.0.0.1, port = 0 } }")
+            .withFallback(ConfigFactory.defaultReference());
+    var system = ActorSystem.create("limited", new MailboxLimiter(_ -> {}).setup(config));
+    try {
+      var requester = new TestKit(system);
+      var daemon = Cluster.get(system).clusterCore();
+      for (int i = 0; i < 1_000; i++) {
+        daemon.tell(new InternalClusterAction.InitJoin(config), requester.getRef());
+      }
+      daemon.tell(new Identify("last"), requester.getRef());
+
+      int answers = 0;
+      while (!(requester.expectMsgClass(Duration.ofSeconds(30), Object.class)
+          instanceof ActorIdentity)) {
+        answers++;
+      }
+      assertThat(answers).isBetween(FloodLimits.CLUSTER_JOINS.burst(), 100);
+    } finally {
+      TestKit.shutdownActorSystem(system);
     }
+  }
 
-    @Test
-    void exemptsCloudNodes() {
-        var cloud = IpAddress.parse("fd71::11");
-        limiter.exempt(List.of(cloud));
-        assertThat(allowed(AkkaAddressConverter.of(cloud), 0)).isEqualTo(100);
-    }
-
-    @Test
-    void limitsJoinRequestsToClusterDaemon() {
-        var config =
-                ConfigFactory.parseString(
-                                "akka { actor { provider = cluster, typed.library-extensions = [] }, remote.artery.canonical { hostname = 127.0.0.1, port = 0 } }")
-                        .withFallback(ConfigFactory.defaultReference());
-        var system = ActorSystem.create("limited", new MailboxLimiter(_ -> {}).setup(config));
-        try {
-            var requester = new TestKit(system);
-            var daemon = Cluster.get(system).clusterCore();
-            for (int i = 0; i < 1_000; i++) {
-                daemon.tell(new InternalClusterAction.InitJoin(config), requester.getRef());
-            }
-            daemon.tell(new Identify("last"), requester.getRef());
-
-            int answers = 0;
-            while (!(requester.expectMsgClass(Duration.ofSeconds(30), Object.class)
-                    instanceof ActorIdentity)) {
-                answers++;
-            }
-            assertThat(answers).isBetween(FloodLimits.CLUSTER_JOINS.burst(), 100);
-        } finally {
-            TestKit.shutdownActorSystem(system);
-        }
-    }
-
-    private long allowed(String host, int intervals) {
-        long nanos =
-                Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds())
-                        .multipliedBy(intervals)
-                        .toNanos();
-        return IntStream.range(0, 100)
-                .filter(port -> limiter.allows(new Address("akka", "selvedge", host, port), nanos))
-                .count();
-    }
+  private long allowed(String host, int intervals) {
+    long nanos =
+        Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds()).multipliedBy(intervals).toNanos();
+    return IntStream.range(0, 100)
+        .filter(port -> limiter.allows(new Address("akka", "selvedge", host, port), nanos))
+        .count();
+  }
 }

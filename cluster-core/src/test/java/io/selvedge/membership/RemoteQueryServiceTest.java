@@ -14,33 +14,32 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class RemoteQueryServiceTest {
-    private final TestInbox<String> replies = TestInbox.create();
+  private final TestInbox<String> replies = TestInbox.create();
 
-    @Test
-    void sendsNoReplyForAnEmptyAnswer() {
-        var service =
-                new RemoteQueryService((requester, line) -> requester.equals(CLOUD1) ? line : "");
-        var actor = BehaviorTestKit.create(service.behavior());
-        actor.run(new Query(EDGE1, "denied", replies.getRef()));
-        actor.run(new Query(CLOUD1, "allowed", replies.getRef()));
-        await().until(replies::hasMessages);
-        assertThat(replies.getAllReceived()).containsExactly("allowed");
-    }
+  @Test
+  void sendsNoReplyForAnEmptyAnswer() {
+    var service = new RemoteQueryService((requester, line) -> requester.equals(CLOUD1) ? line : "");
+    var actor = BehaviorTestKit.create(service.behavior());
+    actor.run(new Query(EDGE1, "denied", replies.getRef()));
+    actor.run(new Query(CLOUD1, "allowed", replies.getRef()));
+    await().until(replies::hasMessages);
+    assertThat(replies.getAllReceived()).containsExactly("allowed");
+  }
 
-    @Test
-    void dropsQueriesAboveTheConcurrencyLimit() {
-        var release = new CompletableFuture<String>();
-        var service = new RemoteQueryService((_, line) -> line + release.join());
-        var actor = BehaviorTestKit.create(service.behavior());
-        for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
-            actor.run(new Query(CLOUD1, "accepted", replies.getRef()));
-        }
-        actor.run(new Query(CLOUD1, "dropped", replies.getRef()));
-        release.complete("");
-        for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
-            await().until(replies::hasMessages);
-            assertThat(replies.receiveMessage()).isEqualTo("accepted");
-        }
-        assertThat(replies.hasMessages()).isFalse();
+  @Test
+  void dropsQueriesAboveTheConcurrencyLimit() {
+    var release = new CompletableFuture<String>();
+    var service = new RemoteQueryService((_, line) -> line + release.join());
+    var actor = BehaviorTestKit.create(service.behavior());
+    for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
+      actor.run(new Query(CLOUD1, "accepted", replies.getRef()));
     }
+    actor.run(new Query(CLOUD1, "dropped", replies.getRef()));
+    release.complete("");
+    for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
+      await().until(replies::hasMessages);
+      assertThat(replies.receiveMessage()).isEqualTo("accepted");
+    }
+    assertThat(replies.hasMessages()).isFalse();
+  }
 }

@@ -8,9 +8,9 @@ import java.time.temporal.ChronoField;
 import org.junit.jupiter.api.Test;
 
 class EnumNamesTest {
-    @Test
-    void formatsTheConstantNameAndIgnoresToString() {
-        assertThat(EnumNames.lower(ChronoField.DAY_OF_WEEK)).isEqualTo("day_of_week");
-        assertThat(EnumNames.kebab(ChronoField.DAY_OF_WEEK)).isEqualTo("day-of-week");
-    }
+  @Test
+  void formatsTheConstantNameAndIgnoresToString() {
+    assertThat(EnumNames.lower(ChronoField.DAY_OF_WEEK)).isEqualTo("day_of_week");
+    assertThat(EnumNames.kebab(ChronoField.DAY_OF_WEEK)).isEqualTo("day-of-week");
+  }
 }

@@ -12,30 +12,30 @@ import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.junit.jupiter.api.Test;
 
 class CertificateRequestTest {
-    private final IkeKeys keys = IkeKeys.generate(new SecureRandom());
-    private final Bytes request = CertificateRequest.make("beijing", "edge1", keys);
+  private final IkeKeys keys = IkeKeys.generate(new SecureRandom());
+  private final Bytes request = CertificateRequest.make("beijing", "edge1", keys);
 
-    @Test
-    void roundTripsClusterNodeAndKey() {
-        assertThat(CertificateRequest.read(request))
-                .isEqualTo(new CertificateRequest("beijing", "edge1", keys.ikeKey()));
-    }
+  @Test
+  void roundTripsClusterNodeAndKey() {
+    assertThat(CertificateRequest.read(request))
+        .isEqualTo(new CertificateRequest("beijing", "edge1", keys.ikeKey()));
+  }
 
-    @Test
-    void isValidPkcs10ForBouncyCastle() throws Exception {
-        var verifier = new JcaContentVerifierProviderBuilder().build(keys.publicKey());
-        var read = new PKCS10CertificationRequest(request.toArray());
-        assertThat(read.isSignatureValid(verifier)).isTrue();
-        assertThat(read.getSubject()).hasToString("O=beijing,CN=edge1");
-    }
+  @Test
+  void isValidPkcs10ForBouncyCastle() throws Exception {
+    var verifier = new JcaContentVerifierProviderBuilder().build(keys.publicKey());
+    var read = new PKCS10CertificationRequest(request.toArray());
+    assertThat(read.isSignatureValid(verifier)).isTrue();
+    assertThat(read.getSubject()).hasToString("O=beijing,CN=edge1");
+  }
 
-    @Test
-    void rejectsAnyModifiedByte() {
-        for (int i = 0; i < request.size(); i++) {
-            byte[] changed = request.toArray();
-            changed[i] ^= 1;
-            assertThatThrownBy(() -> CertificateRequest.read(Bytes.of(changed)))
-                    .isInstanceOf(IllegalArgumentException.class);
-        }
+  @Test
+  void rejectsAnyModifiedByte() {
+    for (int i = 0; i < request.size(); i++) {
+      byte[] changed = request.toArray();
+      changed[i] ^= 1;
+      assertThatThrownBy(() -> CertificateRequest.read(Bytes.of(changed)))
+          .isInstanceOf(IllegalArgumentException.class);
     }
+  }
 }

@@ -29,105 +29,87 @@ import java.util.stream.IntStream;
  */
 public final class FlannelFabric {
 
-    public static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    true,
-                    true,
-                    List.of());
+  public static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, true, List.of());
 
-    /** The host network of the cloud agent. */
-    public static final UnderlayPrefixesAndRoutes HOST =
-            new UnderlayPrefixesAndRoutes(
-                    new TreeSet<>(),
-                    new TreeMap<>(
-                            Map.of(
-                                    pods(0),
-                                    new UnderlayPrefixesAndRoutes.Router(
-                                            pods(0).base(), "flannel.1"))));
+  /** The host network of the cloud agent. */
+  public static final UnderlayPrefixesAndRoutes HOST =
+      new UnderlayPrefixesAndRoutes(
+          new TreeSet<>(),
+          new TreeMap<>(
+              Map.of(pods(0), new UnderlayPrefixesAndRoutes.Router(pods(0).base(), "flannel.1"))));
 
-    private FlannelFabric() {}
+  private FlannelFabric() {}
 
-    public static Cidr pods(int number) {
-        return Cidr.parse("10.0.0.0/8").block(24, number);
-    }
+  public static Cidr pods(int number) {
+    return Cidr.parse("10.0.0.0/8").block(24, number);
+  }
 
-    public static View view(int edges) {
-        return view(edges, Cni.FLANNEL);
-    }
+  public static View view(int edges) {
+    return view(edges, Cni.FLANNEL);
+  }
 
-    static View view(int edges, Cni cni) {
-        var cloud =
-                new CloudNetwork(
-                        cni,
-                        Cidr.merged(List.of(pods(0), pods(1))),
-                        new TreeMap<>(),
-                        new TreeMap<>());
-        var settings =
-                new Payload.FabricSettings(
-                        "beijing",
-                        new TreeSet<>(Set.of(Cidr.parse("10.0.0.0/8"))),
-                        new TreeSet<>(Set.of(Cidr.parse("172.16.0.0/16"))),
-                        Cidr.parse("100.71.0.0/16"),
-                        new TreeMap<>(
-                                Map.of(Fabrics.subject(0), List.of(IpAddress.parse("192.0.2.1")))),
-                        1400,
-                        cloud,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false);
-        var all =
-                new ArrayList<>(
-                        List.of(
-                                Fabrics.decoded(
-                                        new Subject("beijing", "fabric"),
-                                        Fabrics.AUTHORITY,
-                                        new Scope.Fabric(),
-                                        settings,
-                                        1)));
-        IntStream.range(0, edges + 2)
-                .forEach(number -> all.add(grant(number, pods(number), false, 1)));
-        return Fabrics.view(all);
-    }
+  static View view(int edges, Cni cni) {
+    var cloud =
+        new CloudNetwork(
+            cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>(), new TreeMap<>());
+    var settings =
+        new Payload.FabricSettings(
+            "beijing",
+            new TreeSet<>(Set.of(Cidr.parse("10.0.0.0/8"))),
+            new TreeSet<>(Set.of(Cidr.parse("172.16.0.0/16"))),
+            Cidr.parse("100.71.0.0/16"),
+            new TreeMap<>(Map.of(Fabrics.subject(0), List.of(IpAddress.parse("192.0.2.1")))),
+            1400,
+            cloud,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false);
+    var all =
+        new ArrayList<>(
+            List.of(
+                Fabrics.decoded(
+                    new Subject("beijing", "fabric"),
+                    Fabrics.AUTHORITY,
+                    new Scope.Fabric(),
+                    settings,
+                    1)));
+    IntStream.range(0, edges + 2).forEach(number -> all.add(grant(number, pods(number), false, 1)));
+    return Fabrics.view(all);
+  }
 
-    /** Returns the argument for {@link View#update} after an edge has received a new grant. */
-    public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
-        return Map.of(
-                new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
-    }
+  /** Returns the argument for {@link View#update} after an edge has received a new grant. */
+  public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
+    return Map.of(
+        new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
+  }
 
-    private static DecodedRecord grant(int number, Cidr pods, boolean denied, int version) {
-        var roles =
-                number == 0
-                        ? Set.of(Role.CLOUD, Role.CONNECTOR)
-                        : Set.of(number == 1 ? Role.AGENT : Role.EDGE);
-        var node = Fabrics.subject(number);
-        return Fabrics.decoded(
-                node,
-                Fabrics.AUTHORITY,
-                new Scope.OfNode(node),
-                new Payload.NodeGrant(
-                        "node" + number,
-                        new TreeSet<>(roles),
-                        "site" + number,
-                        "",
-                        "",
-                        Fabrics.fabricAddress(number),
-                        new TreeSet<>(Set.of(pods)),
-                        List.of(),
-                        new TreeSet<>(),
-                        new TreeSet<>(),
-                        Fabrics.key(256 + number),
-                        Fabrics.ikeKey(number),
-                        new CloudToEdgeAccess(denied, new TreeSet<>()),
-                        0),
-                version);
-    }
+  private static DecodedRecord grant(int number, Cidr pods, boolean denied, int version) {
+    var roles =
+        number == 0
+            ? Set.of(Role.CLOUD, Role.CONNECTOR)
+            : Set.of(number == 1 ? Role.AGENT : Role.EDGE);
+    var node = Fabrics.subject(number);
+    return Fabrics.decoded(
+        node,
+        Fabrics.AUTHORITY,
+        new Scope.OfNode(node),
+        new Payload.NodeGrant(
+            "node" + number,
+            new TreeSet<>(roles),
+            "site" + number,
+            "",
+            "",
+            Fabrics.fabricAddress(number),
+            new TreeSet<>(Set.of(pods)),
+            List.of(),
+            new TreeSet<>(),
+            new TreeSet<>(),
+            Fabrics.key(256 + number),
+            Fabrics.ikeKey(number),
+            new CloudToEdgeAccess(denied, new TreeSet<>()),
+            0),
+        version);
+  }
 }

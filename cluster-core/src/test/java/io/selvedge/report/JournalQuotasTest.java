@@ -12,30 +12,30 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the conditions under which a cloud node earns journal quota. */
 class JournalQuotasTest {
-    @ParameterizedTest
-    @CsvSource({"false, true, 3", "false, false, 1", "true, true, 0"})
-    void earnsQuotaOnlyForNewReportsFromNonCloudNodes(
-            boolean fromCloudNode, boolean isNew, int earned) {
-        var quotas = new JournalQuotas();
-        var cloudQuota = quotas.ofCloudNode(new Subject("beijing", "hub"), 0);
-        var node = new Subject("beijing", "other");
-        var other = fromCloudNode ? quotas.ofCloudNode(node, 0) : quotas.of(node);
-        spendAll(cloudQuota);
+  @ParameterizedTest
+  @CsvSource({"false, true, 3", "false, false, 1", "true, true, 0"})
+  void earnsQuotaOnlyForNewReportsFromNonCloudNodes(
+      boolean fromCloudNode, boolean isNew, int earned) {
+    var quotas = new JournalQuotas();
+    var cloudQuota = quotas.ofCloudNode(new Subject("beijing", "hub"), 0);
+    var node = new Subject("beijing", "other");
+    var other = fromCloudNode ? quotas.ofCloudNode(node, 0) : quotas.of(node);
+    spendAll(cloudQuota);
 
-        for (int nonce = 1; nonce <= 3; nonce++) {
-            other.answered(
-                    new ReportMessage.OpenEpoch(nonce, 0),
-                    new ReportAck.EpochOpened(isNew ? nonce : 1, 0, false));
-        }
-
-        assertThat(spendAll(cloudQuota)).isEqualTo(earned);
+    for (int nonce = 1; nonce <= 3; nonce++) {
+      other.answered(
+          new ReportMessage.OpenEpoch(nonce, 0),
+          new ReportAck.EpochOpened(isNew ? nonce : 1, 0, false));
     }
 
-    private static int spendAll(JournalQuota quota) {
-        int messages = 0;
-        for (; !quota.isExhausted(Instant.EPOCH); messages++) {
-            quota.spend(new ReportMessage.OpenEpoch(1, 0));
-        }
-        return messages;
+    assertThat(spendAll(cloudQuota)).isEqualTo(earned);
+  }
+
+  private static int spendAll(JournalQuota quota) {
+    int messages = 0;
+    for (; !quota.isExhausted(Instant.EPOCH); messages++) {
+      quota.spend(new ReportMessage.OpenEpoch(1, 0));
     }
+    return messages;
+  }
 }

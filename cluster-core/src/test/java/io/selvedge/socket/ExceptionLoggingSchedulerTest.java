@@ -13,29 +13,29 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class ExceptionLoggingSchedulerTest {
-    @Test
-    void logsExceptionOfScheduledTask() throws Exception {
-        var logger = (Logger) LoggerFactory.getLogger(ExceptionLoggingScheduler.class);
-        var log = new ListAppender<ILoggingEvent>();
-        log.start();
-        logger.addAppender(log);
-        logger.setAdditive(false);
-        logger.setLevel(Level.ERROR);
-        Runnable failing =
-                () -> {
-                    throw new IllegalStateException("injected failure");
-                };
-        try (var scheduler = new ExceptionLoggingScheduler(Thread.ofPlatform().factory())) {
-            var _ = scheduler.schedule(failing, 0, TimeUnit.SECONDS);
-            scheduler.submit(() -> {}).get();
-        } finally {
-            logger.setLevel(null);
-            logger.setAdditive(true);
-            logger.detachAppender(log);
-        }
-
-        assertThat(log.list)
-                .map(each -> each.getThrowableProxy().getMessage())
-                .containsOnlyOnce("injected failure");
+  @Test
+  void logsExceptionOfScheduledTask() throws Exception {
+    var logger = (Logger) LoggerFactory.getLogger(ExceptionLoggingScheduler.class);
+    var log = new ListAppender<ILoggingEvent>();
+    log.start();
+    logger.addAppender(log);
+    logger.setAdditive(false);
+    logger.setLevel(Level.ERROR);
+    Runnable failing =
+        () -> {
+          throw new IllegalStateException("injected failure");
+        };
+    try (var scheduler = new ExceptionLoggingScheduler(Thread.ofPlatform().factory())) {
+      var _ = scheduler.schedule(failing, 0, TimeUnit.SECONDS);
+      scheduler.submit(() -> {}).get();
+    } finally {
+      logger.setLevel(null);
+      logger.setAdditive(true);
+      logger.detachAppender(log);
     }
+
+    assertThat(log.list)
+        .map(each -> each.getThrowableProxy().getMessage())
+        .containsOnlyOnce("injected failure");
+  }
 }

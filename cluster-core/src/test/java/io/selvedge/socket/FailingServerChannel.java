@@ -18,64 +18,64 @@ import java.util.Set;
  * delegates to a real channel.
  */
 final class FailingServerChannel extends ServerSocketChannel {
-    private final ServerSocketChannel real;
-    private final Queue<Throwable> failures;
+  private final ServerSocketChannel real;
+  private final Queue<Throwable> failures;
 
-    FailingServerChannel(ServerSocketChannel real, List<Throwable> failures) {
-        super(real.provider());
-        this.real = real;
-        this.failures = new ArrayDeque<>(failures);
-    }
+  FailingServerChannel(ServerSocketChannel real, List<Throwable> failures) {
+    super(real.provider());
+    this.real = real;
+    this.failures = new ArrayDeque<>(failures);
+  }
 
-    @Override
-    public SocketChannel accept() throws IOException {
-        return switch (failures.poll()) {
-            case null -> real.accept();
-            case IOException failed -> throw failed;
-            case Error failed -> throw failed;
-            case Throwable failed -> throw new IllegalStateException(failed);
-        };
-    }
+  @Override
+  public SocketChannel accept() throws IOException {
+    return switch (failures.poll()) {
+      case null -> real.accept();
+      case IOException failed -> throw failed;
+      case Error failed -> throw failed;
+      case Throwable failed -> throw new IllegalStateException(failed);
+    };
+  }
 
-    @Override
-    public ServerSocketChannel bind(SocketAddress local, int backlog) throws IOException {
-        real.bind(local, backlog);
-        return this;
-    }
+  @Override
+  public ServerSocketChannel bind(SocketAddress local, int backlog) throws IOException {
+    real.bind(local, backlog);
+    return this;
+  }
 
-    @Override
-    public <T> ServerSocketChannel setOption(SocketOption<T> name, T value) throws IOException {
-        real.setOption(name, value);
-        return this;
-    }
+  @Override
+  public <T> ServerSocketChannel setOption(SocketOption<T> name, T value) throws IOException {
+    real.setOption(name, value);
+    return this;
+  }
 
-    @Override
-    public <T> T getOption(SocketOption<T> name) throws IOException {
-        return real.getOption(name);
-    }
+  @Override
+  public <T> T getOption(SocketOption<T> name) throws IOException {
+    return real.getOption(name);
+  }
 
-    @Override
-    public Set<SocketOption<?>> supportedOptions() {
-        return real.supportedOptions();
-    }
+  @Override
+  public Set<SocketOption<?>> supportedOptions() {
+    return real.supportedOptions();
+  }
 
-    @Override
-    public ServerSocket socket() {
-        return real.socket();
-    }
+  @Override
+  public ServerSocket socket() {
+    return real.socket();
+  }
 
-    @Override
-    public SocketAddress getLocalAddress() throws IOException {
-        return real.getLocalAddress();
-    }
+  @Override
+  public SocketAddress getLocalAddress() throws IOException {
+    return real.getLocalAddress();
+  }
 
-    @Override
-    protected void implCloseSelectableChannel() throws IOException {
-        real.close();
-    }
+  @Override
+  protected void implCloseSelectableChannel() throws IOException {
+    real.close();
+  }
 
-    @Override
-    protected void implConfigureBlocking(boolean block) throws IOException {
-        real.configureBlocking(block);
-    }
+  @Override
+  protected void implConfigureBlocking(boolean block) throws IOException {
+    real.configureBlocking(block);
+  }
 }

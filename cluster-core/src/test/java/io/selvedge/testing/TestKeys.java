@@ -15,40 +15,39 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Provides deterministic Ed25519 key pairs, identified by number. */
 public final class TestKeys {
-    private static final Map<Integer, RecordSigner> SIGNERS = new ConcurrentHashMap<>();
+  private static final Map<Integer, RecordSigner> SIGNERS = new ConcurrentHashMap<>();
 
-    private TestKeys() {}
+  private TestKeys() {}
 
-    public static RecordSigner signer(int number) {
-        return SIGNERS.computeIfAbsent(number, TestKeys::generate);
+  public static RecordSigner signer(int number) {
+    return SIGNERS.computeIfAbsent(number, TestKeys::generate);
+  }
+
+  private static RecordSigner generate(int number) {
+    try {
+      var generator = KeyPairGenerator.getInstance("Ed25519");
+      generator.initialize(NamedParameterSpec.ED25519, new ConstantRandom((byte) number));
+      var pair = generator.generateKeyPair();
+      byte[] spki = pair.getPublic().getEncoded();
+      var key =
+          new RecordPublicKey(Bytes.of(Arrays.copyOfRange(spki, spki.length - 32, spki.length)));
+      return new RecordSigner(pair.getPrivate(), key);
+    } catch (GeneralSecurityException impossible) {
+      throw new AssertionError(impossible);
+    }
+  }
+
+  private static final class ConstantRandom extends SecureRandom {
+    private static final long serialVersionUID = 1;
+    private final byte value;
+
+    private ConstantRandom(byte value) {
+      this.value = value;
     }
 
-    private static RecordSigner generate(int number) {
-        try {
-            var generator = KeyPairGenerator.getInstance("Ed25519");
-            generator.initialize(NamedParameterSpec.ED25519, new ConstantRandom((byte) number));
-            var pair = generator.generateKeyPair();
-            byte[] spki = pair.getPublic().getEncoded();
-            var key =
-                    new RecordPublicKey(
-                            Bytes.of(Arrays.copyOfRange(spki, spki.length - 32, spki.length)));
-            return new RecordSigner(pair.getPrivate(), key);
-        } catch (GeneralSecurityException impossible) {
-            throw new AssertionError(impossible);
-        }
+    @Override
+    public void nextBytes(byte[] bytes) {
+      Arrays.fill(bytes, value);
     }
-
-    private static final class ConstantRandom extends SecureRandom {
-        private static final long serialVersionUID = 1;
-        private final byte value;
-
-        private ConstantRandom(byte value) {
-            this.value = value;
-        }
-
-        @Override
-        public void nextBytes(byte[] bytes) {
-            Arrays.fill(bytes, value);
-        }
-    }
+  }
 }

@@ -23,81 +23,81 @@ import java.util.TreeSet;
 
 /** Creates record payloads whose optional fields have their defaults. */
 public final class TestPayloads {
-    private TestPayloads() {}
+  private TestPayloads() {}
 
-    /** Returns the settings of a fabric whose cloud consists only of connectors. */
-    public static FabricSettings settings(
-            String cluster,
-            SortedSet<Cidr> clusterCidrs,
-            SortedSet<Cidr> serviceCidrs,
-            Cidr fabricCidr,
-            SortedMap<Subject, List<IpAddress>> connectors,
-            int mtu) {
-        return new FabricSettings(
-                cluster,
-                clusterCidrs,
-                serviceCidrs,
-                fabricCidr,
-                connectors,
-                mtu,
-                CloudNetwork.NONE,
-                ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT,
-                false);
-    }
+  /** Returns the settings of a fabric whose cloud consists only of connectors. */
+  public static FabricSettings settings(
+      String cluster,
+      SortedSet<Cidr> clusterCidrs,
+      SortedSet<Cidr> serviceCidrs,
+      Cidr fabricCidr,
+      SortedMap<Subject, List<IpAddress>> connectors,
+      int mtu) {
+    return new FabricSettings(
+        cluster,
+        clusterCidrs,
+        serviceCidrs,
+        fabricCidr,
+        connectors,
+        mtu,
+        CloudNetwork.NONE,
+        ConnectorPorts.DEFAULT,
+        FabricDns.DEFAULT,
+        false);
+  }
 
-    public static NodeGrant grant(
-            String name,
-            SortedSet<Role> roles,
-            String site,
-            String zone,
-            String region,
-            IpAddress fabricAddress,
-            SortedSet<Cidr> podCidrs,
-            List<IpAddress> publicAddresses,
-            SortedSet<String> communities,
-            SortedSet<Subject> backbone,
-            RecordPublicKey recordKey,
-            IkeKey ikeKey) {
-        return new NodeGrant(
-                name,
-                roles,
-                site,
-                zone,
-                region,
-                fabricAddress,
-                podCidrs,
-                publicAddresses,
-                communities,
-                backbone,
-                recordKey,
-                ikeKey,
-                CloudToEdgeAccess.PODS_ONLY,
-                0);
-    }
+  public static NodeGrant grant(
+      String name,
+      SortedSet<Role> roles,
+      String site,
+      String zone,
+      String region,
+      IpAddress fabricAddress,
+      SortedSet<Cidr> podCidrs,
+      List<IpAddress> publicAddresses,
+      SortedSet<String> communities,
+      SortedSet<Subject> backbone,
+      RecordPublicKey recordKey,
+      IkeKey ikeKey) {
+    return new NodeGrant(
+        name,
+        roles,
+        site,
+        zone,
+        region,
+        fabricAddress,
+        podCidrs,
+        publicAddresses,
+        communities,
+        backbone,
+        recordKey,
+        ikeKey,
+        CloudToEdgeAccess.PODS_ONLY,
+        0);
+  }
 
-    /** Returns an admission of generation 0, without retained CIDRs or translation. */
-    public static ClusterSetAdmission admission(
-            String name,
-            RecordPublicKey root,
-            SortedSet<Cidr> podCidrs,
-            SortedSet<Cidr> reservedCidrs,
-            Cidr controlCidr,
-            SortedSet<String> exportNamespaces,
-            SortedMap<String, SortedSet<String>> communities,
-            boolean removed) {
-        return new ClusterSetAdmission(
-                name,
-                root,
-                podCidrs,
-                reservedCidrs,
-                controlCidr,
-                exportNamespaces,
-                communities,
-                removed,
-                new TreeSet<>(),
-                false,
-                0,
-                AddressTranslation.NONE);
-    }
+  /** Returns an admission of generation 0, without retained CIDRs or translation. */
+  public static ClusterSetAdmission admission(
+      String name,
+      RecordPublicKey root,
+      SortedSet<Cidr> podCidrs,
+      SortedSet<Cidr> reservedCidrs,
+      Cidr controlCidr,
+      SortedSet<String> exportNamespaces,
+      SortedMap<String, SortedSet<String>> communities,
+      boolean removed) {
+    return new ClusterSetAdmission(
+        name,
+        root,
+        podCidrs,
+        reservedCidrs,
+        controlCidr,
+        exportNamespaces,
+        communities,
+        removed,
+        new TreeSet<>(),
+        false,
+        0,
+        AddressTranslation.NONE);
+  }
 }

@@ -16,23 +16,23 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class FabricDnsCodecTest {
-    @Test
-    void roundTripsDnsSettings() throws Exception {
-        var forwards = Map.of("corp.example", List.of("10.0.0.54:5353", "10.0.0.53"));
-        var settings =
-                new Payload.FabricSettings(
-                        "beijing",
-                        new TreeSet<>(),
-                        new TreeSet<>(),
-                        Cidr.parse("100.71.0.0/16"),
-                        new TreeMap<>(),
-                        1400,
-                        CloudNetwork.NONE,
-                        ConnectorPorts.DEFAULT,
-                        new FabricDns(new TreeMap<>(forwards), true),
-                        true);
+  @Test
+  void roundTripsDnsSettings() throws Exception {
+    var forwards = Map.of("corp.example", List.of("10.0.0.54:5353", "10.0.0.53"));
+    var settings =
+        new Payload.FabricSettings(
+            "beijing",
+            new TreeSet<>(),
+            new TreeSet<>(),
+            Cidr.parse("100.71.0.0/16"),
+            new TreeMap<>(),
+            1400,
+            CloudNetwork.NONE,
+            ConnectorPorts.DEFAULT,
+            new FabricDns(new TreeMap<>(forwards), true),
+            true);
 
-        assertThat(PayloadCodec.decode(settings.type(), PayloadCodec.encode(settings).toArray()))
-                .isEqualTo(settings);
-    }
+    assertThat(PayloadCodec.decode(settings.type(), PayloadCodec.encode(settings).toArray()))
+        .isEqualTo(settings);
+  }
 }

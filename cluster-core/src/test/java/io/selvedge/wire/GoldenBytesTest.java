@@ -36,144 +36,136 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class GoldenBytesTest {
 
-    private static final RecordSigner SIGNER = TestKeys.signer(1);
+  private static final RecordSigner SIGNER = TestKeys.signer(1);
 
-    static List<Payload> payloads() {
-        return WireExamples.payloads();
+  static List<Payload> payloads() {
+    return WireExamples.payloads();
+  }
+
+  static Stream<GossipMessage> messages() {
+    return WireExamples.messages();
+  }
+
+  static Stream<Report> reports() {
+    return WireExamples.reports();
+  }
+
+  static Stream<ReportMessage> reportMessages() {
+    return WireExamples.reportMessages();
+  }
+
+  @ParameterizedTest
+  @MethodSource("payloads")
+  void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecordException {
+    var scope = new Scope.OfNode(WireExamples.EDGE1);
+    var version = new RecordVersion(1, 42);
+
+    var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
+
+    var type = payload.getClass().getSimpleName();
+    var golden = golden(type, record.bytes());
+    assertThat(record.bytes()).isEqualTo(golden);
+    var read = SignedRecord.parse(golden);
+    assertThat(new RecordVerifier().test(read)).isTrue();
+    assertThat(read.decode()).contains(new DecodedRecord(record.header(), payload));
+  }
+
+  @Test
+  void backboneAndPublicationFieldsMatchGoldenBytes() throws IOException, MalformedRecordException {
+    var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
+    var scope = new Scope.OfNode(WireExamples.EDGE1);
+    var header =
+        new RecordHeader(
+            payload.type(), WireExamples.EDGE1, SIGNER.key(), scope, new RecordVersion(1, 42), 7);
+
+    var record = SIGNER.sign(header, payload);
+
+    var golden = golden("NodeGrantOfBackbone", record.bytes());
+    assertThat(record.bytes()).isEqualTo(golden);
+    assertThat(SignedRecord.parse(golden).decode()).contains(new DecodedRecord(header, payload));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void gossipMessagesMatchGoldenBytes(GossipMessage message)
+      throws IOException, MalformedRecordException {
+    var golden = golden(message.getClass().getSimpleName(), GossipCodec.encode(message));
+
+    assertThat(GossipCodec.encode(message)).isEqualTo(golden);
+    assertThat(GossipCodec.decode(golden)).isEqualTo(message);
+    assertThat(GossipCodec.looksLikeSummary(golden))
+        .isEqualTo(message instanceof GossipMessage.Summary);
+    assertThat(GossipCodec.size(message)).isEqualTo(golden.size());
+  }
+
+  @ParameterizedTest
+  @MethodSource("reports")
+  void reportsMatchGoldenBytes(Report report) throws IOException, MalformedRecordException {
+    var reported = WireExamples.reported(report);
+
+    var golden = golden("Report" + report.getClass().getSimpleName(), ReportCodec.encode(reported));
+
+    assertThat(ReportCodec.encode(reported)).isEqualTo(golden);
+    assertThat(ReportCodec.decode(golden)).isEqualTo(reported);
+  }
+
+  @ParameterizedTest
+  @MethodSource("reportMessages")
+  void reportMessagesMatchGoldenBytes(ReportMessage message)
+      throws IOException, MalformedRecordException {
+    var name = "Report" + message.getClass().getSimpleName();
+
+    var golden = golden(name, ReportMessageCodec.encode(message));
+
+    assertThat(ReportMessageCodec.encode(message)).isEqualTo(golden);
+    assertThat(ReportMessageCodec.decode(golden)).isEqualTo(message);
+  }
+
+  @Test
+  void policyContentMatchesGoldenBytes() throws IOException, MalformedRecordException {
+    var content = WireExamples.policyContent();
+    var encoded = Bytes.of(PolicyRecordCodec.encode(content));
+    var golden = golden("PolicyContent", encoded);
+
+    assertThat(encoded).isEqualTo(golden);
+    assertThat(PolicyRecordCodec.decode(golden.toArray())).isEqualTo(content);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void datagramsMatchGoldenBytes(SignedEnvelope.Kind kind)
+      throws IOException, MalformedRecordException {
+    var body = Bytes.ofHex("0102");
+    var datagram = SignedEnvelope.sign(kind, SIGNER, body);
+    var golden = golden("Datagram-" + kind, datagram);
+
+    assertThat(datagram).isEqualTo(golden);
+    assertThat(SignedEnvelope.parse(kind, golden).open(new RecordVerifier())).isEqualTo(body);
+  }
+
+  @Test
+  void everyRecordAndMessageTypeHasExample() {
+    assertThat(payloads().stream().<Class<?>>map(Payload::getClass))
+        .containsExactlyInAnyOrder(Payload.class.getPermittedSubclasses());
+    assertThat(messages().<Class<?>>map(GossipMessage::getClass))
+        .containsExactlyInAnyOrder(GossipMessage.class.getPermittedSubclasses());
+  }
+
+  @Test
+  void everyReportTypeHasExample() {
+    var examples = WireExamples.reports().<Class<?>>map(Report::getClass);
+    assertThat(examples)
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.of(Report.class.getPermittedSubclasses())
+                .filter(kind -> kind != Report.Unknown.class)
+                .toList());
+  }
+
+  private static Bytes golden(String name, Bytes actual) throws IOException {
+    var file = Path.of("src/test/resources/wire/v1", name + ".hex");
+    if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(file)) {
+      Files.writeString(file, actual.hex() + "\n", US_ASCII);
     }
-
-    static Stream<GossipMessage> messages() {
-        return WireExamples.messages();
-    }
-
-    static Stream<Report> reports() {
-        return WireExamples.reports();
-    }
-
-    static Stream<ReportMessage> reportMessages() {
-        return WireExamples.reportMessages();
-    }
-
-    @ParameterizedTest
-    @MethodSource("payloads")
-    void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecordException {
-        var scope = new Scope.OfNode(WireExamples.EDGE1);
-        var version = new RecordVersion(1, 42);
-
-        var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
-
-        var type = payload.getClass().getSimpleName();
-        var golden = golden(type, record.bytes());
-        assertThat(record.bytes()).isEqualTo(golden);
-        var read = SignedRecord.parse(golden);
-        assertThat(new RecordVerifier().test(read)).isTrue();
-        assertThat(read.decode()).contains(new DecodedRecord(record.header(), payload));
-    }
-
-    @Test
-    void backboneAndPublicationFieldsMatchGoldenBytes()
-            throws IOException, MalformedRecordException {
-        var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
-        var scope = new Scope.OfNode(WireExamples.EDGE1);
-        var header =
-                new RecordHeader(
-                        payload.type(),
-                        WireExamples.EDGE1,
-                        SIGNER.key(),
-                        scope,
-                        new RecordVersion(1, 42),
-                        7);
-
-        var record = SIGNER.sign(header, payload);
-
-        var golden = golden("NodeGrantOfBackbone", record.bytes());
-        assertThat(record.bytes()).isEqualTo(golden);
-        assertThat(SignedRecord.parse(golden).decode())
-                .contains(new DecodedRecord(header, payload));
-    }
-
-    @ParameterizedTest
-    @MethodSource("messages")
-    void gossipMessagesMatchGoldenBytes(GossipMessage message)
-            throws IOException, MalformedRecordException {
-        var golden = golden(message.getClass().getSimpleName(), GossipCodec.encode(message));
-
-        assertThat(GossipCodec.encode(message)).isEqualTo(golden);
-        assertThat(GossipCodec.decode(golden)).isEqualTo(message);
-        assertThat(GossipCodec.looksLikeSummary(golden))
-                .isEqualTo(message instanceof GossipMessage.Summary);
-        assertThat(GossipCodec.size(message)).isEqualTo(golden.size());
-    }
-
-    @ParameterizedTest
-    @MethodSource("reports")
-    void reportsMatchGoldenBytes(Report report) throws IOException, MalformedRecordException {
-        var reported = WireExamples.reported(report);
-
-        var golden =
-                golden("Report" + report.getClass().getSimpleName(), ReportCodec.encode(reported));
-
-        assertThat(ReportCodec.encode(reported)).isEqualTo(golden);
-        assertThat(ReportCodec.decode(golden)).isEqualTo(reported);
-    }
-
-    @ParameterizedTest
-    @MethodSource("reportMessages")
-    void reportMessagesMatchGoldenBytes(ReportMessage message)
-            throws IOException, MalformedRecordException {
-        var name = "Report" + message.getClass().getSimpleName();
-
-        var golden = golden(name, ReportMessageCodec.encode(message));
-
-        assertThat(ReportMessageCodec.encode(message)).isEqualTo(golden);
-        assertThat(ReportMessageCodec.decode(golden)).isEqualTo(message);
-    }
-
-    @Test
-    void policyContentMatchesGoldenBytes() throws IOException, MalformedRecordException {
-        var content = WireExamples.policyContent();
-        var encoded = Bytes.of(PolicyRecordCodec.encode(content));
-        var golden = golden("PolicyContent", encoded);
-
-        assertThat(encoded).isEqualTo(golden);
-        assertThat(PolicyRecordCodec.decode(golden.toArray())).isEqualTo(content);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void datagramsMatchGoldenBytes(SignedEnvelope.Kind kind)
-            throws IOException, MalformedRecordException {
-        var body = Bytes.ofHex("0102");
-        var datagram = SignedEnvelope.sign(kind, SIGNER, body);
-        var golden = golden("Datagram-" + kind, datagram);
-
-        assertThat(datagram).isEqualTo(golden);
-        assertThat(SignedEnvelope.parse(kind, golden).open(new RecordVerifier())).isEqualTo(body);
-    }
-
-    @Test
-    void everyRecordAndMessageTypeHasExample() {
-        assertThat(payloads().stream().<Class<?>>map(Payload::getClass))
-                .containsExactlyInAnyOrder(Payload.class.getPermittedSubclasses());
-        assertThat(messages().<Class<?>>map(GossipMessage::getClass))
-                .containsExactlyInAnyOrder(GossipMessage.class.getPermittedSubclasses());
-    }
-
-    @Test
-    void everyReportTypeHasExample() {
-        var examples = WireExamples.reports().<Class<?>>map(Report::getClass);
-        assertThat(examples)
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(Report.class.getPermittedSubclasses())
-                                .filter(kind -> kind != Report.Unknown.class)
-                                .toList());
-    }
-
-    private static Bytes golden(String name, Bytes actual) throws IOException {
-        var file = Path.of("src/test/resources/wire/v1", name + ".hex");
-        if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(file)) {
-            Files.writeString(file, actual.hex() + "\n", US_ASCII);
-        }
-        return Bytes.ofHex(Files.readString(file, US_ASCII).strip());
-    }
+    return Bytes.ofHex(Files.readString(file, US_ASCII).strip());
+  }
 }

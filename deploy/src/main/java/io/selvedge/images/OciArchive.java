@@ -23,72 +23,69 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
  * bytes. All content is buffered in memory.
  */
 final class OciArchive {
-    private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String INDEX = "application/vnd.oci.image.index.v1+json";
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String INDEX = "application/vnd.oci.image.index.v1+json";
 
-    private final SortedMap<String, byte[]> files = new TreeMap<>();
-    private final ArrayNode manifests = JSON.createArrayNode();
+  private final SortedMap<String, byte[]> files = new TreeMap<>();
+  private final ArrayNode manifests = JSON.createArrayNode();
 
-    /**
-     * Adds a single-architecture image archive written by Jib, and returns the total size of its
-     * blobs in bytes, which is the amount that a node downloads.
-     */
-    long add(Path singleArchTar, String architecture) throws IOException {
-        long size = 0;
-        try (var tar = new TarArchiveInputStream(Files.newInputStream(singleArchTar))) {
-            for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
-                var content = tar.readAllBytes();
-                if (entry.getName().equals("index.json")) {
-                    var manifest = JSON.readTree(content).withObject("/manifests/0");
-                    manifest.remove("annotations");
-                    manifest.putObject("platform")
-                            .put("architecture", architecture)
-                            .put("os", "linux");
-                    manifests.add(manifest);
-                } else if (entry.getName().startsWith("blobs/")) {
-                    files.put(entry.getName(), content);
-                    size += content.length;
-                }
-            }
+  /**
+   * Adds a single-architecture image archive written by Jib, and returns the total size of its
+   * blobs in bytes, which is the amount that a node downloads.
+   */
+  long add(Path singleArchTar, String architecture) throws IOException {
+    long size = 0;
+    try (var tar = new TarArchiveInputStream(Files.newInputStream(singleArchTar))) {
+      for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
+        var content = tar.readAllBytes();
+        if (entry.getName().equals("index.json")) {
+          var manifest = JSON.readTree(content).withObject("/manifests/0");
+          manifest.remove("annotations");
+          manifest.putObject("platform").put("architecture", architecture).put("os", "linux");
+          manifests.add(manifest);
+        } else if (entry.getName().startsWith("blobs/")) {
+          files.put(entry.getName(), content);
+          size += content.length;
         }
-        return size;
+      }
     }
+    return size;
+  }
 
-    /** Writes the multi-architecture archive to a file and returns the digest of the image. */
-    String write(Path file, String name, String tag) throws IOException {
-        var indexBytes = index(manifests);
-        var digest = Digests.computeDigest(new ByteArrayInputStream(indexBytes)).getDigest();
-        files.put("blobs/sha256/" + digest.getHash(), indexBytes);
-        ObjectNode image =
-                JSON.createObjectNode()
-                        .put("mediaType", INDEX)
-                        .put("digest", digest.toString())
-                        .put("size", indexBytes.length);
-        image.putObject("annotations")
-                .put("io.containerd.image.name", "localhost/" + name + ":" + tag)
-                .put("org.opencontainers.image.ref.name", tag);
-        files.put("index.json", index(JSON.createArrayNode().add(image)));
-        files.put(
-                "oci-layout",
-                "{\"imageLayoutVersion\":\"1.0.0\"}".getBytes(StandardCharsets.UTF_8));
-        try (var tar = new TarArchiveOutputStream(Files.newOutputStream(file))) {
-            for (var each : files.entrySet()) {
-                var entry = new TarArchiveEntry(each.getKey());
-                entry.setSize(each.getValue().length);
-                entry.setModTime(0);
-                tar.putArchiveEntry(entry);
-                tar.write(each.getValue());
-                tar.closeArchiveEntry();
-            }
-        }
-        return digest.toString();
+  /** Writes the multi-architecture archive to a file and returns the digest of the image. */
+  String write(Path file, String name, String tag) throws IOException {
+    var indexBytes = index(manifests);
+    var digest = Digests.computeDigest(new ByteArrayInputStream(indexBytes)).getDigest();
+    files.put("blobs/sha256/" + digest.getHash(), indexBytes);
+    ObjectNode image =
+        JSON.createObjectNode()
+            .put("mediaType", INDEX)
+            .put("digest", digest.toString())
+            .put("size", indexBytes.length);
+    image
+        .putObject("annotations")
+        .put("io.containerd.image.name", "localhost/" + name + ":" + tag)
+        .put("org.opencontainers.image.ref.name", tag);
+    files.put("index.json", index(JSON.createArrayNode().add(image)));
+    files.put("oci-layout", "{\"imageLayoutVersion\":\"1.0.0\"}".getBytes(StandardCharsets.UTF_8));
+    try (var tar = new TarArchiveOutputStream(Files.newOutputStream(file))) {
+      for (var each : files.entrySet()) {
+        var entry = new TarArchiveEntry(each.getKey());
+        entry.setSize(each.getValue().length);
+        entry.setModTime(0);
+        tar.putArchiveEntry(entry);
+        tar.write(each.getValue());
+        tar.closeArchiveEntry();
+      }
     }
+    return digest.toString();
+  }
 
-    private static byte[] index(ArrayNode manifests) throws IOException {
-        return JSON.writeValueAsBytes(
-                JSON.createObjectNode()
-                        .put("schemaVersion", 2)
-                        .put("mediaType", INDEX)
-                        .set("manifests", manifests));
-    }
+  private static byte[] index(ArrayNode manifests) throws IOException {
+    return JSON.writeValueAsBytes(
+        JSON.createObjectNode()
+            .put("schemaVersion", 2)
+            .put("mediaType", INDEX)
+            .set("manifests", manifests));
+  }
 }

@@ -14,15 +14,15 @@ import java.util.List;
  * archive or package, its name, its SBOM file and its unpacked directory.
  */
 public final class ReleaseSboms {
-    private ReleaseSboms() {}
+  private ReleaseSboms() {}
 
-    public static void main(String[] arguments) throws IOException {
-        var version = arguments[0];
-        var sbom = new Sbom(Path.of(arguments[1]));
-        Sbom.writeChart(Path.of(arguments[2]), version, List.of(arguments[3].split(" ", -1)));
-        for (int i = 4; i < arguments.length; i += 3) {
-            sbom.writeApplication(
-                    Path.of(arguments[i + 1]), arguments[i], version, Path.of(arguments[i + 2]));
-        }
+  public static void main(String[] arguments) throws IOException {
+    var version = arguments[0];
+    var sbom = new Sbom(Path.of(arguments[1]));
+    Sbom.writeChart(Path.of(arguments[2]), version, List.of(arguments[3].split(" ", -1)));
+    for (int i = 4; i < arguments.length; i += 3) {
+      sbom.writeApplication(
+          Path.of(arguments[i + 1]), arguments[i], version, Path.of(arguments[i + 2]));
     }
+  }
 }

@@ -24,75 +24,74 @@ import java.util.stream.Stream;
  * change least often come first.
  */
 enum ShippedImage {
-    EDGE("/usr/lib/selvedge/bin/entrypoint", "tools java edge-libraries edge edge-archive"),
-    CLOUD(
-            "/usr/lib/selvedge/bin/entrypoint",
-            "tools java edge-libraries cloud-libraries edge cloud cloud-archive"),
-    STRONGSWAN("/provide", "strongswan");
+  EDGE("/usr/lib/selvedge/bin/entrypoint", "tools java edge-libraries edge edge-archive"),
+  CLOUD(
+      "/usr/lib/selvedge/bin/entrypoint",
+      "tools java edge-libraries cloud-libraries edge cloud cloud-archive"),
+  STRONGSWAN("/provide", "strongswan");
 
-    /**
-     * The unprivileged default user and group of the images. A pod that needs more privileges must
-     * request them in its spec.
-     */
-    private static final String NON_ROOT_USER = "65532:65532";
+  /**
+   * The unprivileged default user and group of the images. A pod that needs more privileges must
+   * request them in its spec.
+   */
+  private static final String NON_ROOT_USER = "65532:65532";
 
-    private static final Map<String, String> ENVIRONMENT =
-            new TreeMap<>(
-                    Map.of(
-                            "PATH", "/usr/bin:/bin",
-                            "XTABLES_LOCKFILE", "/proc/1/root/run/xtables.lock"));
+  private static final Map<String, String> ENVIRONMENT =
+      new TreeMap<>(
+          Map.of(
+              "PATH", "/usr/bin:/bin",
+              "XTABLES_LOCKFILE", "/proc/1/root/run/xtables.lock"));
 
-    private final String entrypoint;
-    private final String layers;
+  private final String entrypoint;
+  private final String layers;
 
-    ShippedImage(String entrypoint, String layers) {
-        this.entrypoint = entrypoint;
-        this.layers = layers;
+  ShippedImage(String entrypoint, String layers) {
+    this.entrypoint = entrypoint;
+    this.layers = layers;
+  }
+
+  String imageName() {
+    return "selvedge-" + name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * Returns the layer directories of this image for one architecture. Class data sharing (CDS)
+   * archive layers are optional and are skipped if they do not exist.
+   */
+  List<Path> layers(Path architecture) {
+    return Stream.of(layers.split(" "))
+        .map(architecture::resolve)
+        .filter(layer -> Files.exists(layer) || !layer.toString().endsWith("-archive"))
+        .toList();
+  }
+
+  JibContainerBuilder containerBuilder(Path architecture, String version) throws IOException {
+    var image =
+        Jib.fromScratch()
+            .setFormat(ImageFormat.OCI)
+            .setPlatforms(Set.of(new Platform(architecture.toFile().getName(), "linux")))
+            .setUser(NON_ROOT_USER)
+            .setEntrypoint(entrypoint)
+            .setEnvironment(ENVIRONMENT)
+            .addLabel("org.opencontainers.image.title", imageName())
+            .addLabel("org.opencontainers.image.version", version);
+    for (var layer : layers(architecture)) {
+      image.addFileEntriesLayer(layer(layer));
     }
+    return image;
+  }
 
-    String imageName() {
-        return "selvedge-" + name().toLowerCase(Locale.ROOT);
+  private static FileEntriesLayer layer(Path directory) throws IOException {
+    var layer = FileEntriesLayer.builder().setName(directory.toFile().getName());
+    try (var files = Files.walk(directory)) {
+      files
+          .filter(Files::isRegularFile)
+          .forEach(file ->
+              layer.addEntry(
+                  file,
+                  AbsoluteUnixPath.get("/" + directory.relativize(file)),
+                  FilePermissions.fromOctalString(Files.isExecutable(file) ? "755" : "644")));
     }
-
-    /**
-     * Returns the layer directories of this image for one architecture. Class data sharing (CDS)
-     * archive layers are optional and are skipped if they do not exist.
-     */
-    List<Path> layers(Path architecture) {
-        return Stream.of(layers.split(" "))
-                .map(architecture::resolve)
-                .filter(layer -> Files.exists(layer) || !layer.toString().endsWith("-archive"))
-                .toList();
-    }
-
-    JibContainerBuilder containerBuilder(Path architecture, String version) throws IOException {
-        var image =
-                Jib.fromScratch()
-                        .setFormat(ImageFormat.OCI)
-                        .setPlatforms(
-                                Set.of(new Platform(architecture.toFile().getName(), "linux")))
-                        .setUser(NON_ROOT_USER)
-                        .setEntrypoint(entrypoint)
-                        .setEnvironment(ENVIRONMENT)
-                        .addLabel("org.opencontainers.image.title", imageName())
-                        .addLabel("org.opencontainers.image.version", version);
-        for (var layer : layers(architecture)) {
-            image.addFileEntriesLayer(layer(layer));
-        }
-        return image;
-    }
-
-    private static FileEntriesLayer layer(Path directory) throws IOException {
-        var layer = FileEntriesLayer.builder().setName(directory.toFile().getName());
-        try (var files = Files.walk(directory)) {
-            files.filter(Files::isRegularFile)
-                    .forEach(file ->
-                            layer.addEntry(
-                                    file,
-                                    AbsoluteUnixPath.get("/" + directory.relativize(file)),
-                                    FilePermissions.fromOctalString(
-                                            Files.isExecutable(file) ? "755" : "644")));
-        }
-        return layer.build();
-    }
+    return layer.build();
+  }
 }

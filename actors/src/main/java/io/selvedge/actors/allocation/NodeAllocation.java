@@ -11,7 +11,7 @@ import java.util.SortedSet;
  * The fabric address and pod CIDRs that the Fabric entity has allocated exclusively to one node.
  */
 public record NodeAllocation(IpAddress fabricAddress, SortedSet<Cidr> podCidrs) {
-    public NodeAllocation {
-        podCidrs = Immutable.sortedSet(podCidrs);
-    }
+  public NodeAllocation {
+    podCidrs = Immutable.sortedSet(podCidrs);
+  }
 }

@@ -17,12 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param keys the node's public keys, or null if the node is not registered yet
  */
 public record NodeAllocationRequest(
-        String name,
-        long admitted,
-        boolean edge,
-        SortedSet<Cidr> podCidrs,
-        @Nullable NodeKeys keys) {
-    public NodeAllocationRequest {
-        podCidrs = Immutable.sortedSet(podCidrs);
-    }
+    String name, long admitted, boolean edge, SortedSet<Cidr> podCidrs, @Nullable NodeKeys keys) {
+  public NodeAllocationRequest {
+    podCidrs = Immutable.sortedSet(podCidrs);
+  }
 }

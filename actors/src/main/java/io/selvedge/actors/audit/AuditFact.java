@@ -15,72 +15,69 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({
-    @JsonSubTypes.Type(name = "fabric", value = AuditFact.DeclaredFabricSettings.class),
-    @JsonSubTypes.Type(name = "node", value = AuditFact.DeclaredNodeAttributes.class),
-    @JsonSubTypes.Type(name = "allocation", value = AuditFact.NodeAllocation.class),
-    @JsonSubTypes.Type(name = "rejection", value = AuditFact.AllocationRejection.class),
-    @JsonSubTypes.Type(name = "health", value = AuditFact.Health.class),
-    @JsonSubTypes.Type(name = "offline", value = AuditFact.Offline.class),
-    @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.ReportedTunnelState.class),
-    @JsonSubTypes.Type(name = "community", value = AuditFact.CommunityDeclaration.class),
-    @JsonSubTypes.Type(name = "service", value = AuditFact.DeclaredService.class)
+  @JsonSubTypes.Type(name = "fabric", value = AuditFact.DeclaredFabricSettings.class),
+  @JsonSubTypes.Type(name = "node", value = AuditFact.DeclaredNodeAttributes.class),
+  @JsonSubTypes.Type(name = "allocation", value = AuditFact.NodeAllocation.class),
+  @JsonSubTypes.Type(name = "rejection", value = AuditFact.AllocationRejection.class),
+  @JsonSubTypes.Type(name = "health", value = AuditFact.Health.class),
+  @JsonSubTypes.Type(name = "offline", value = AuditFact.Offline.class),
+  @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.ReportedTunnelState.class),
+  @JsonSubTypes.Type(name = "community", value = AuditFact.CommunityDeclaration.class),
+  @JsonSubTypes.Type(name = "service", value = AuditFact.DeclaredService.class)
 })
 public sealed interface AuditFact {
-    /** The settings of the fabric. */
-    record DeclaredFabricSettings(
-            String cluster,
-            List<String> clusterCidrs,
-            List<String> serviceCidrs,
-            List<String> connectors)
-            implements AuditFact {}
+  /** The settings of the fabric. */
+  record DeclaredFabricSettings(
+      String cluster, List<String> clusterCidrs, List<String> serviceCidrs, List<String> connectors)
+      implements AuditFact {}
 
-    /**
-     * The declaration of a node, with its roles, location and Communities.
-     *
-     * @param backbone the ids of the peers to which the node has tunnels for control traffic only
-     */
-    record DeclaredNodeAttributes(
-            String name,
-            List<String> roles,
-            String site,
-            String zone,
-            String region,
-            List<String> communities,
-            List<String> backbone)
-            implements AuditFact {}
+  /**
+   * The declaration of a node, with its roles, location and Communities.
+   *
+   * @param backbone the ids of the peers to which the node has tunnels for control traffic only
+   */
+  record DeclaredNodeAttributes(
+      String name,
+      List<String> roles,
+      String site,
+      String zone,
+      String region,
+      List<String> communities,
+      List<String> backbone)
+      implements AuditFact {}
 
-    /** The fabric address and pod CIDRs that are allocated to a node. */
-    record NodeAllocation(String fabricAddress, List<String> podCidrs) implements AuditFact {}
+  /** The fabric address and pod CIDRs that are allocated to a node. */
+  record NodeAllocation(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
-    /** The reason why a node's request for addresses and keys was rejected. */
-    record AllocationRejection(String message) implements AuditFact {}
+  /** The reason why a node's request for addresses and keys was rejected. */
+  record AllocationRejection(String message) implements AuditFact {}
 
-    /**
-     * The reported health of a node or tunnel.
-     *
-     * @param reporter the id of the node that reported a tunnel's health; null for a node's health
-     */
-    record Health(String cause, HealthChange.Level health, @Nullable String reporter)
-            implements AuditFact {}
+  /**
+   * The reported health of a node or tunnel.
+   *
+   * @param reporter the id of the node that reported a tunnel's health; null for a node's health
+   */
+  record Health(String cause, HealthChange.Level health, @Nullable String reporter)
+      implements AuditFact {}
 
-    /**
-     * The state of a tunnel as reported by one of its two nodes.
-     *
-     * @param reporter the id ({@code cluster/uid}) of the reporting node
-     * @param detail a description of the tunnel's path
-     * @param undated whether it is unknown when the tunnel entered this state; this is the case if
-     *     the node did not observe the change and the audit log has no earlier state
-     */
-    record ReportedTunnelState(String reporter, TunnelHealth health, String detail, boolean undated)
-            implements AuditFact {}
+  /**
+   * The state of a tunnel as reported by one of its two nodes.
+   *
+   * @param reporter the id ({@code cluster/uid}) of the reporting node
+   * @param detail a description of the tunnel's path
+   * @param undated whether it is unknown when the tunnel entered this state; this is the case if
+   *     the node did not observe the change and the audit log has no earlier state
+   */
+  record ReportedTunnelState(String reporter, TunnelHealth health, String detail, boolean undated)
+      implements AuditFact {}
 
-    /** The declaration of a Community, with the ids of its member nodes. */
-    record CommunityDeclaration(List<String> members) implements AuditFact {}
+  /** The declaration of a Community, with the ids of its member nodes. */
+  record CommunityDeclaration(List<String> members) implements AuditFact {}
 
-    /** The outage of a node, which belongs to the entity of its site. */
-    record Offline(String node) implements AuditFact {}
+  /** The outage of a node, which belongs to the entity of its site. */
+  record Offline(String node) implements AuditFact {}
 
-    /** The declaration of a service. */
-    record DeclaredService(List<String> clusterIps, List<String> ports, int pods)
-            implements AuditFact {}
+  /** The declaration of a service. */
+  record DeclaredService(List<String> clusterIps, List<String> ports, int pods)
+      implements AuditFact {}
 }

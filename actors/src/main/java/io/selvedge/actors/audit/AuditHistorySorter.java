@@ -18,55 +18,55 @@ import java.util.Set;
  * clocks and polling times of the two nodes.
  */
 final class AuditHistorySorter {
-    static final Comparator<HistoryEntry> BY_TIME =
-            Comparator.comparing(HistoryEntry::happened).thenComparingLong(HistoryEntry::sequence);
+  static final Comparator<HistoryEntry> BY_TIME =
+      Comparator.comparing(HistoryEntry::happened).thenComparingLong(HistoryEntry::sequence);
 
-    private static final String PLANNED = "planned";
-    private static final String REMOVED = "removed";
-    private static final Set<String> TUNNEL_UP_EVENTS =
-            Set.of("established", "relayed", "moved", "rekeyed");
+  private static final String PLANNED = "planned";
+  private static final String REMOVED = "removed";
+  private static final Set<String> TUNNEL_UP_EVENTS =
+      Set.of("established", "relayed", "moved", "rekeyed");
 
-    private AuditHistorySorter() {}
+  private AuditHistorySorter() {}
 
-    /** Tracks the most recent history entries that one node of a tunnel reported. */
-    private static final class TunnelEndTracker {
-        int planned = -1;
-        int removed = -1;
-        HistoryEntry last;
+  /** Tracks the most recent history entries that one node of a tunnel reported. */
+  private static final class TunnelEndTracker {
+    int planned = -1;
+    int removed = -1;
+    HistoryEntry last;
 
-        TunnelEndTracker(HistoryEntry last) {
-            this.last = last;
-        }
+    TunnelEndTracker(HistoryEntry last) {
+      this.last = last;
     }
+  }
 
-    static List<HistoryEntry> of(Collection<HistoryEntry> entries) {
-        var byTime = entries.stream().sorted(BY_TIME).toList();
-        var ordered = new ArrayList<HistoryEntry>();
-        var ends = new HashMap<String, TunnelEndTracker>();
-        for (int i = 0; i < byTime.size(); i++) {
-            var entry = byTime.get(i);
-            ordered.add(entry);
-            if (entry.reporter() == null) {
-                continue; // The entry is a decision of the authority, not a node's report.
+  static List<HistoryEntry> of(Collection<HistoryEntry> entries) {
+    var byTime = entries.stream().sorted(BY_TIME).toList();
+    var ordered = new ArrayList<HistoryEntry>();
+    var ends = new HashMap<String, TunnelEndTracker>();
+    for (int i = 0; i < byTime.size(); i++) {
+      var entry = byTime.get(i);
+      ordered.add(entry);
+      if (entry.reporter() == null) {
+        continue; // The entry is a decision of the authority, not a node's report.
+      }
+      var own = ends.computeIfAbsent(entry.reporter(), _ -> new TunnelEndTracker(entry));
+      own.last = entry;
+      switch (entry.event()) {
+        case PLANNED -> own.planned = i;
+        case REMOVED -> own.removed = i;
+        default -> {
+          if (TUNNEL_UP_EVENTS.contains(entry.event())) {
+            for (var other : ends.values()) {
+              boolean sameTunnel = own.planned < other.removed;
+              if (sameTunnel && other.last.event().equals(REMOVED)) {
+                ordered.remove(other.last);
+                ordered.add(other.last);
+              }
             }
-            var own = ends.computeIfAbsent(entry.reporter(), _ -> new TunnelEndTracker(entry));
-            own.last = entry;
-            switch (entry.event()) {
-                case PLANNED -> own.planned = i;
-                case REMOVED -> own.removed = i;
-                default -> {
-                    if (TUNNEL_UP_EVENTS.contains(entry.event())) {
-                        for (var other : ends.values()) {
-                            boolean sameTunnel = own.planned < other.removed;
-                            if (sameTunnel && other.last.event().equals(REMOVED)) {
-                                ordered.remove(other.last);
-                                ordered.add(other.last);
-                            }
-                        }
-                    }
-                }
-            }
+          }
         }
-        return List.copyOf(ordered);
+      }
     }
+    return List.copyOf(ordered);
+  }
 }

@@ -12,48 +12,48 @@ import io.selvedge.model.ReportCause;
  * from the JSON that is stored in the database.
  */
 final class AuditJson {
-    private static final ObjectMapper MAPPER =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  private static final ObjectMapper MAPPER =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
-    private AuditJson() {}
+  private AuditJson() {}
 
-    static AuditFact fact(String json) {
-        return read(json, AuditFact.class);
+  static AuditFact fact(String json) {
+    return read(json, AuditFact.class);
+  }
+
+  static ReportCause cause(String json) {
+    return read(json, ReportCause.class);
+  }
+
+  static ExpiredEventsCheckpoint checkpoint(String json) {
+    return read(json, ExpiredEventsCheckpoint.class);
+  }
+
+  static String text(ExpiredEventsCheckpoint checkpoint) {
+    return write(checkpoint, ExpiredEventsCheckpoint.class);
+  }
+
+  static String text(AuditFact fact) {
+    return write(fact, AuditFact.class);
+  }
+
+  static String text(ReportCause cause) {
+    return write(cause, ReportCause.class);
+  }
+
+  private static <T> T read(String json, Class<T> type) {
+    try {
+      return MAPPER.readValue(json, type);
+    } catch (JsonProcessingException unreadable) {
+      throw new AuditUnavailableException(unreadable);
     }
+  }
 
-    static ReportCause cause(String json) {
-        return read(json, ReportCause.class);
+  private static <T> String write(T value, Class<T> type) {
+    try {
+      return MAPPER.writerFor(type).writeValueAsString(value);
+    } catch (JsonProcessingException impossible) {
+      throw new IllegalStateException(impossible);
     }
-
-    static ExpiredEventsCheckpoint checkpoint(String json) {
-        return read(json, ExpiredEventsCheckpoint.class);
-    }
-
-    static String text(ExpiredEventsCheckpoint checkpoint) {
-        return write(checkpoint, ExpiredEventsCheckpoint.class);
-    }
-
-    static String text(AuditFact fact) {
-        return write(fact, AuditFact.class);
-    }
-
-    static String text(ReportCause cause) {
-        return write(cause, ReportCause.class);
-    }
-
-    private static <T> T read(String json, Class<T> type) {
-        try {
-            return MAPPER.readValue(json, type);
-        } catch (JsonProcessingException unreadable) {
-            throw new AuditUnavailableException(unreadable);
-        }
-    }
-
-    private static <T> String write(T value, Class<T> type) {
-        try {
-            return MAPPER.writerFor(type).writeValueAsString(value);
-        } catch (JsonProcessingException impossible) {
-            throw new IllegalStateException(impossible);
-        }
-    }
+  }
 }

@@ -31,95 +31,91 @@ import java.util.Optional;
  * Events that have expired also leave gaps; see {@link ExpiredEventsCheckpoint}.
  */
 final class AuditProjectionHandler
-        extends JdbcHandler<List<EventEnvelope<Object>>, ProjectionJdbcSession> {
-    private final ActorSystem<?> system;
-    private final ObjectMapper json;
+    extends JdbcHandler<List<EventEnvelope<Object>>, ProjectionJdbcSession> {
+  private final ActorSystem<?> system;
+  private final ObjectMapper json;
 
-    AuditProjectionHandler(ActorSystem<?> system) {
-        this.system = system;
-        this.json = mapper(system);
-    }
+  AuditProjectionHandler(ActorSystem<?> system) {
+    this.system = system;
+    this.json = mapper(system);
+  }
 
-    /** Returns the mapper for the events in {@link HistoryEntry#details}. */
-    static ObjectMapper mapper(ActorSystem<?> system) {
-        return JacksonObjectMapperProvider.get(system)
-                .getOrCreate("jackson-json", Optional.empty());
-    }
+  /** Returns the mapper for the events in {@link HistoryEntry#details}. */
+  static ObjectMapper mapper(ActorSystem<?> system) {
+    return JacksonObjectMapperProvider.get(system).getOrCreate("jackson-json", Optional.empty());
+  }
 
-    @Override
-    public void process(ProjectionJdbcSession session, List<EventEnvelope<Object>> events)
-            throws Exception {
-        session.withConnection(connection -> {
-            var recorder = new JdbcAuditRecorder(connection);
-            var last = new HashMap<EntityId, JdbcAuditRecorder.RecordedPosition>();
-            var auditEvents = new ArrayList<AuditEvent>();
-            for (var event : events) {
-                var entity = PersistenceIds.of(event.persistenceId());
-                var known = last.containsKey(entity) ? last.get(entity) : recorder.last(entity);
-                for (var fresh : unrecordedEvents(known.sequence(), entity, event)) {
-                    known = recorder.skipExpired(known, fresh);
-                    var next = fresh.withCorrectedTime(known.happened());
-                    auditEvents.add(next);
-                    known = known.advance(next.entry());
-                }
-                last.put(entity, known);
-            }
-            recorder.record(auditEvents);
-            return auditEvents.size();
-        });
-    }
-
-    /**
-     * Returns the given event and any earlier events of its entity that are not yet in the audit
-     * tables.
-     */
-    private List<AuditEvent> unrecordedEvents(
-            long known, EntityId entity, EventEnvelope<Object> event)
-            throws JsonProcessingException {
-        long sequence = event.sequenceNr();
-        var fresh = new ArrayList<AuditEvent>();
-        if (sequence > known + 1) {
-            fresh.addAll(readMissing(entity, known + 1, sequence - 1));
+  @Override
+  public void process(ProjectionJdbcSession session, List<EventEnvelope<Object>> events)
+      throws Exception {
+    session.withConnection(connection -> {
+      var recorder = new JdbcAuditRecorder(connection);
+      var last = new HashMap<EntityId, JdbcAuditRecorder.RecordedPosition>();
+      var auditEvents = new ArrayList<AuditEvent>();
+      for (var event : events) {
+        var entity = PersistenceIds.of(event.persistenceId());
+        var known = last.containsKey(entity) ? last.get(entity) : recorder.last(entity);
+        for (var fresh : unrecordedEvents(known.sequence(), entity, event)) {
+          known = recorder.skipExpired(known, fresh);
+          var next = fresh.withCorrectedTime(known.happened());
+          auditEvents.add(next);
+          known = known.advance(next.entry());
         }
-        if (sequence > known) {
-            fresh.add(read(entity, sequence, event.event(), event.timestamp()));
-        }
-        return fresh;
-    }
+        last.put(entity, known);
+      }
+      recorder.record(auditEvents);
+      return auditEvents.size();
+    });
+  }
 
-    private List<AuditEvent> readMissing(EntityId entity, long from, long to)
-            throws JsonProcessingException {
-        var journal =
-                PersistenceQuery.get(Adapter.toClassic(system))
-                        .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
-        var found =
-                journal.currentEventsByPersistenceId(PersistenceIds.of(entity).id(), from, to)
-                        .runWith(Sink.seq(), system)
-                        .toCompletableFuture()
-                        .join();
-        if (!found.isEmpty()) {
-            system.log()
-                    .warn(
-                            "audit projection of {} missed events {} to {}; read them directly"
-                                    + " from the journal",
-                            entity,
-                            from,
-                            to);
-        }
-        var auditEvents = new ArrayList<AuditEvent>();
-        for (var event : found) {
-            auditEvents.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));
-        }
-        return auditEvents;
+  /**
+   * Returns the given event and any earlier events of its entity that are not yet in the audit
+   * tables.
+   */
+  private List<AuditEvent> unrecordedEvents(
+      long known, EntityId entity, EventEnvelope<Object> event) throws JsonProcessingException {
+    long sequence = event.sequenceNr();
+    var fresh = new ArrayList<AuditEvent>();
+    if (sequence > known + 1) {
+      fresh.addAll(readMissing(entity, known + 1, sequence - 1));
     }
+    if (sequence > known) {
+      fresh.add(read(entity, sequence, event.event(), event.timestamp()));
+    }
+    return fresh;
+  }
 
-    private AuditEvent read(EntityId entity, long sequence, Object event, long timestamp)
-            throws JsonProcessingException {
-        return AuditEventMapper.read(
-                entity,
-                sequence,
-                event,
-                Instant.ofEpochMilli(timestamp),
-                json.writeValueAsString(event));
+  private List<AuditEvent> readMissing(EntityId entity, long from, long to)
+      throws JsonProcessingException {
+    var journal =
+        PersistenceQuery.get(Adapter.toClassic(system))
+            .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
+    var found =
+        journal
+            .currentEventsByPersistenceId(PersistenceIds.of(entity).id(), from, to)
+            .runWith(Sink.seq(), system)
+            .toCompletableFuture()
+            .join();
+    if (!found.isEmpty()) {
+      system
+          .log()
+          .warn(
+              "audit projection of {} missed events {} to {}; read them directly"
+                  + " from the journal",
+              entity,
+              from,
+              to);
     }
+    var auditEvents = new ArrayList<AuditEvent>();
+    for (var event : found) {
+      auditEvents.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));
+    }
+    return auditEvents;
+  }
+
+  private AuditEvent read(EntityId entity, long sequence, Object event, long timestamp)
+      throws JsonProcessingException {
+    return AuditEventMapper.read(
+        entity, sequence, event, Instant.ofEpochMilli(timestamp), json.writeValueAsString(event));
+  }
 }

@@ -33,120 +33,116 @@ import java.util.stream.Stream;
  * transaction, so every event is recorded exactly once.
  */
 public final class AuditProjections implements AkkaClusterComponent {
-    /**
-     * The maximum number of events that a projection writes in one transaction. A smaller batch is
-     * written when the batch timeout expires.
-     */
-    private static final int BATCH_SIZE = 200;
+  /**
+   * The maximum number of events that a projection writes in one transaction. A smaller batch is
+   * written when the batch timeout expires.
+   */
+  private static final int BATCH_SIZE = 200;
 
-    private static final Duration BATCH_TIMEOUT = Duration.ofMillis(100);
-    private static final Duration BACKOFF_MIN = Duration.ofMillis(500);
-    private static final Duration BACKOFF_MAX = Duration.ofSeconds(10);
-    private static final String NAME = "audit";
+  private static final Duration BATCH_TIMEOUT = Duration.ofMillis(100);
+  private static final Duration BACKOFF_MIN = Duration.ofMillis(500);
+  private static final Duration BACKOFF_MAX = Duration.ofSeconds(10);
+  private static final String NAME = "audit";
 
-    /**
-     * The delay before the audit projections start. It lets the entities recover from the journal
-     * first, without competing with the projections for the database. Entities take priority
-     * because callers are waiting for their replies.
-     */
-    private static final Duration START_DELAY = Duration.ofSeconds(3);
+  /**
+   * The delay before the audit projections start. It lets the entities recover from the journal
+   * first, without competing with the projections for the database. Entities take priority because
+   * callers are waiting for their replies.
+   */
+  private static final Duration START_DELAY = Duration.ofSeconds(3);
 
-    private final Journal journal;
-    private final BooleanSupplier shouldWait;
+  private final Journal journal;
+  private final BooleanSupplier shouldWait;
 
-    /**
-     * The input of one audit projection: one partition (slice) of the events of one entity kind.
-     */
-    record ProjectionSource(EntityKind kind, ProjectionSlice slice) {
-        static final List<ProjectionSource> ALL =
-                Stream.of(EntityKind.values())
-                        .filter(kind -> kind != EntityKind.POLICY)
-                        .map(PersistenceIds::taggedAs)
-                        .distinct()
-                        .flatMap(kind ->
-                                ProjectionSlice.all().stream()
-                                        .map(slice -> new ProjectionSource(kind, slice)))
-                        .toList();
-
-        /**
-         * The history of network policies. It runs in a separate process, because the length of
-         * {@link #ALL} must be the same in all releases that run in one Akka cluster.
-         */
-        static final ProjectionSource POLICIES =
-                new ProjectionSource(
-                        EntityKind.POLICY,
-                        ProjectionSlice.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
-
-        String tag() {
-            return slice.tag(PersistenceIds.kind(kind));
-        }
-    }
+  /** The input of one audit projection: one partition (slice) of the events of one entity kind. */
+  record ProjectionSource(EntityKind kind, ProjectionSlice slice) {
+    static final List<ProjectionSource> ALL =
+        Stream.of(EntityKind.values())
+            .filter(kind -> kind != EntityKind.POLICY)
+            .map(PersistenceIds::taggedAs)
+            .distinct()
+            .flatMap(kind ->
+                ProjectionSlice.all().stream().map(slice -> new ProjectionSource(kind, slice)))
+            .toList();
 
     /**
-     * Creates audit projections whose start is delayed while more urgent work is pending.
-     *
-     * @param shouldWait returns whether more urgent work is pending; polled until it first returns
-     *     false
+     * The history of network policies. It runs in a separate process, because the length of {@link
+     * #ALL} must be the same in all releases that run in one Akka cluster.
      */
-    public AuditProjections(Journal journal, BooleanSupplier shouldWait) {
-        this.journal = journal;
-        this.shouldWait = shouldWait;
-    }
+    static final ProjectionSource POLICIES =
+        new ProjectionSource(
+            EntityKind.POLICY, ProjectionSlice.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
 
-    @Override
-    public Config settings() {
-        return ConfigFactory.parseResources(AuditProjections.class, "audit.conf");
+    String tag() {
+      return slice.tag(PersistenceIds.kind(kind));
     }
+  }
 
-    @Override
-    public void startOn(ActorSystem<?> system) {
-        Cluster.get(system).registerOnMemberUp(() -> startLater(system));
-    }
+  /**
+   * Creates audit projections whose start is delayed while more urgent work is pending.
+   *
+   * @param shouldWait returns whether more urgent work is pending; polled until it first returns
+   *     false
+   */
+  public AuditProjections(Journal journal, BooleanSupplier shouldWait) {
+    this.journal = journal;
+    this.shouldWait = shouldWait;
+  }
 
-    private void startLater(ActorSystem<?> system) {
-        var _ =
-                system.scheduler()
-                        .scheduleOnce(
-                                START_DELAY,
-                                () -> {
-                                    if (shouldWait.getAsBoolean()) {
-                                        startLater(system);
-                                    } else {
-                                        start(system);
-                                    }
-                                },
-                                system.executionContext());
-    }
+  @Override
+  public Config settings() {
+    return ConfigFactory.parseResources(AuditProjections.class, "audit.conf");
+  }
 
-    private void start(ActorSystem<?> system) {
-        start(system, NAME, ProjectionSource.ALL);
-        start(system, NAME + "-policies", List.of(ProjectionSource.POLICIES));
-    }
+  @Override
+  public void startOn(ActorSystem<?> system) {
+    Cluster.get(system).registerOnMemberUp(() -> startLater(system));
+  }
 
-    private void start(ActorSystem<?> system, String name, List<ProjectionSource> sources) {
-        ShardedDaemonProcess.get(system)
-                .init(
-                        ProjectionBehavior.Command.class,
-                        name,
-                        sources.size(),
-                        number -> projection(system, sources.get(number)),
-                        ShardedDaemonProcessSettings.create(system),
-                        Optional.of(ProjectionBehavior.stopMessage()));
-    }
+  private void startLater(ActorSystem<?> system) {
+    var _ =
+        system
+            .scheduler()
+            .scheduleOnce(
+                START_DELAY,
+                () -> {
+                  if (shouldWait.getAsBoolean()) {
+                    startLater(system);
+                  } else {
+                    start(system);
+                  }
+                },
+                system.executionContext());
+  }
 
-    Behavior<ProjectionBehavior.Command> projection(
-            ActorSystem<?> system, ProjectionSource source) {
-        var events =
-                EventSourcedProvider.<Object>eventsByTag(
-                        system, JdbcReadJournal.Identifier(), source.tag());
-        return ProjectionBehavior.create(
-                JdbcProjection.groupedWithin(
-                                ProjectionId.of(NAME, source.tag()),
-                                events,
-                                journal::session,
-                                () -> new AuditProjectionHandler(system),
-                                system)
-                        .withGroup(BATCH_SIZE, BATCH_TIMEOUT)
-                        .withRestartBackoff(BACKOFF_MIN, BACKOFF_MAX, 0.2));
-    }
+  private void start(ActorSystem<?> system) {
+    start(system, NAME, ProjectionSource.ALL);
+    start(system, NAME + "-policies", List.of(ProjectionSource.POLICIES));
+  }
+
+  private void start(ActorSystem<?> system, String name, List<ProjectionSource> sources) {
+    ShardedDaemonProcess.get(system)
+        .init(
+            ProjectionBehavior.Command.class,
+            name,
+            sources.size(),
+            number -> projection(system, sources.get(number)),
+            ShardedDaemonProcessSettings.create(system),
+            Optional.of(ProjectionBehavior.stopMessage()));
+  }
+
+  Behavior<ProjectionBehavior.Command> projection(ActorSystem<?> system, ProjectionSource source) {
+    var events =
+        EventSourcedProvider.<Object>eventsByTag(
+            system, JdbcReadJournal.Identifier(), source.tag());
+    return ProjectionBehavior.create(
+        JdbcProjection.groupedWithin(
+                ProjectionId.of(NAME, source.tag()),
+                events,
+                journal::session,
+                () -> new AuditProjectionHandler(system),
+                system)
+            .withGroup(BATCH_SIZE, BATCH_TIMEOUT)
+            .withRestartBackoff(BACKOFF_MIN, BACKOFF_MAX, 0.2));
+  }
 }

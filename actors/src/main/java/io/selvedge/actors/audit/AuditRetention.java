@@ -19,48 +19,48 @@ import java.util.Map;
  *     day; zero retains all events
  */
 public record AuditRetention(Duration period) {
-    public static final String FIELD = "selvedge.node.authority.audit-retention";
+  public static final String FIELD = "selvedge.node.authority.audit-retention";
 
-    /** The event class of each entity kind that has events that expire. */
-    static final Map<EntityKind, Class<?>> EVENT_CLASSES =
-            Map.of(
-                    EntityKind.NODE,
-                    NodeEvent.class,
-                    EntityKind.TUNNEL,
-                    TunnelEvent.class,
-                    EntityKind.SITE,
-                    SiteEvent.class,
-                    EntityKind.SERVICE,
-                    ResourceEvent.class);
+  /** The event class of each entity kind that has events that expire. */
+  static final Map<EntityKind, Class<?>> EVENT_CLASSES =
+      Map.of(
+          EntityKind.NODE,
+          NodeEvent.class,
+          EntityKind.TUNNEL,
+          TunnelEvent.class,
+          EntityKind.SITE,
+          SiteEvent.class,
+          EntityKind.SERVICE,
+          ResourceEvent.class);
 
-    /**
-     * Creates the rule.
-     *
-     * @throws IllegalArgumentException if the period is invalid; the message names the setting
-     */
-    public AuditRetention {
-        if (!period.isZero() && period.toDays() < 1) {
-            throw new IllegalArgumentException(
-                    ("%s is %s, but must be at least one day: use a value such as 400d, or 0 to"
-                                    + " retain all events")
-                            .formatted(FIELD, period));
-        }
+  /**
+   * Creates the rule.
+   *
+   * @throws IllegalArgumentException if the period is invalid; the message names the setting
+   */
+  public AuditRetention {
+    if (!period.isZero() && period.toDays() < 1) {
+      throw new IllegalArgumentException(
+          ("%s is %s, but must be at least one day: use a value such as 400d, or 0 to"
+                  + " retain all events")
+              .formatted(FIELD, period));
     }
+  }
 
-    public boolean retainsAll() {
-        return period.isZero();
-    }
+  public boolean retainsAll() {
+    return period.isZero();
+  }
 
-    /**
-     * Returns whether an event of one of the {@link #EVENT_CLASSES} expires. An event that expires
-     * and an event that is permanent must never change the same part of an entity's state.
-     */
-    static boolean expires(Object event) {
-        return switch (event) {
-            case NodeEvent.Reported _, NodeEvent.TunnelReportsAcked _ -> true;
-            case NodeEvent.ReportsLost _, NodeEvent.EpochOpened _ -> true;
-            case TunnelEvent _, SiteEvent _, ResourceEvent _ -> true;
-            default -> false;
-        };
-    }
+  /**
+   * Returns whether an event of one of the {@link #EVENT_CLASSES} expires. An event that expires
+   * and an event that is permanent must never change the same part of an entity's state.
+   */
+  static boolean expires(Object event) {
+    return switch (event) {
+      case NodeEvent.Reported _, NodeEvent.TunnelReportsAcked _ -> true;
+      case NodeEvent.ReportsLost _, NodeEvent.EpochOpened _ -> true;
+      case TunnelEvent _, SiteEvent _, ResourceEvent _ -> true;
+      default -> false;
+    };
+  }
 }

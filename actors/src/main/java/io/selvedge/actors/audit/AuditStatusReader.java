@@ -14,32 +14,32 @@ import org.jspecify.annotations.Nullable;
  * AuditUnavailableException} if it fails.
  */
 public interface AuditStatusReader {
-    /** Returns the current status. The result is the same object while nothing has changed. */
-    FabricStatus current(Instant now);
+  /** Returns the current status. The result is the same object while nothing has changed. */
+  FabricStatus current(Instant now);
 
-    /**
-     * Returns the status at a past time, including all reports that have arrived late.
-     *
-     * @throws AuditExpiredException if events that describe that time have expired
-     */
-    FabricStatus statusAt(Instant moment);
+  /**
+   * Returns the status at a past time, including all reports that have arrived late.
+   *
+   * @throws AuditExpiredException if events that describe that time have expired
+   */
+  FabricStatus statusAt(Instant moment);
 
-    /** Counts the state changes in consecutive periods of equal length. Scans all changes. */
-    List<ChangesPerPeriod> activity(Instant from, long periodMillis, int periods);
+  /** Counts the state changes in consecutive periods of equal length. Scans all changes. */
+  List<ChangesPerPeriod> activity(Instant from, long periodMillis, int periods);
 
-    /** Returns the time of the last state change before a time, or null. Scans all changes. */
-    @Nullable Instant changeBefore(Instant moment);
+  /** Returns the time of the last state change before a time, or null. Scans all changes. */
+  @Nullable Instant changeBefore(Instant moment);
 
-    /** Returns the time of the first state change after a time, or null. Scans all changes. */
-    @Nullable Instant changeAfter(Instant moment);
+  /** Returns the time of the first state change after a time, or null. Scans all changes. */
+  @Nullable Instant changeAfter(Instant moment);
 
-    /** Frees the stored state. The next query reads the state again. */
-    void release();
+  /** Frees the stored state. The next query reads the state again. */
+  void release();
 
-    /**
-     * The number of state changes in one period.
-     *
-     * @param problems the number of changes to a failed or degraded state
-     */
-    record ChangesPerPeriod(int events, int problems) {}
+  /**
+   * The number of state changes in one period.
+   *
+   * @param problems the number of changes to a failed or degraded state
+   */
+  record ChangesPerPeriod(int events, int problems) {}
 }

@@ -20,49 +20,48 @@ import org.jspecify.annotations.Nullable;
  * @param parts the last value that the expired events gave to each part of the entity's state
  */
 record ExpiredEventsCheckpoint(
-        long sequence, long millis, int tick, SortedMap<String, FactValue> parts) {
-    /** The checkpoint of an entity whose history is complete. */
-    static final ExpiredEventsCheckpoint NONE =
-            new ExpiredEventsCheckpoint(0, 0, 0, new TreeMap<>());
+    long sequence, long millis, int tick, SortedMap<String, FactValue> parts) {
+  /** The checkpoint of an entity whose history is complete. */
+  static final ExpiredEventsCheckpoint NONE = new ExpiredEventsCheckpoint(0, 0, 0, new TreeMap<>());
 
-    /**
-     * The value of one part.
-     *
-     * @param begins the start of its validity, as Unix time in milliseconds
-     * @param fact the value, or null if the part was cleared
-     */
-    record FactValue(long begins, @Nullable AuditFact fact) {}
+  /**
+   * The value of one part.
+   *
+   * @param begins the start of its validity, as Unix time in milliseconds
+   * @param fact the value, or null if the part was cleared
+   */
+  record FactValue(long begins, @Nullable AuditFact fact) {}
 
-    ExpiredEventsCheckpoint {
-        parts = Immutable.sortedMap(parts);
+  ExpiredEventsCheckpoint {
+    parts = Immutable.sortedMap(parts);
+  }
+
+  HybridTimestamp happened() {
+    return new HybridTimestamp(millis, tick);
+  }
+
+  /** Returns the time up to which entries have expired, or null if none has. */
+  @Nullable Instant expiredUntil() {
+    return sequence == 0 ? null : Instant.ofEpochMilli(millis);
+  }
+
+  /**
+   * Returns the checkpoint after one more event has expired. Each part gets the last interval that
+   * {@link JdbcAuditFactStore} stores for the same events.
+   */
+  ExpiredEventsCheckpoint plus(AuditEvent event) {
+    var next = new TreeMap<>(parts);
+    var latest = happened().max(event.entry().happened());
+    for (var change : event.changes()) {
+      var last = next.get(change.part());
+      var previous = last == null ? null : last.fact();
+      long begins = last == null ? event.millis() : change.begins(event, last.begins());
+      if (last == null || (begins >= last.begins() && !change.confirms(previous))) {
+        next.put(change.part(), new FactValue(begins, change.after(previous)));
+        latest = latest.max(new HybridTimestamp(begins, 0));
+      }
     }
-
-    HybridTimestamp happened() {
-        return new HybridTimestamp(millis, tick);
-    }
-
-    /** Returns the time up to which entries have expired, or null if none has. */
-    @Nullable Instant expiredUntil() {
-        return sequence == 0 ? null : Instant.ofEpochMilli(millis);
-    }
-
-    /**
-     * Returns the checkpoint after one more event has expired. Each part gets the last interval
-     * that {@link JdbcAuditFactStore} stores for the same events.
-     */
-    ExpiredEventsCheckpoint plus(AuditEvent event) {
-        var next = new TreeMap<>(parts);
-        var latest = happened().max(event.entry().happened());
-        for (var change : event.changes()) {
-            var last = next.get(change.part());
-            var previous = last == null ? null : last.fact();
-            long begins = last == null ? event.millis() : change.begins(event, last.begins());
-            if (last == null || (begins >= last.begins() && !change.confirms(previous))) {
-                next.put(change.part(), new FactValue(begins, change.after(previous)));
-                latest = latest.max(new HybridTimestamp(begins, 0));
-            }
-        }
-        return new ExpiredEventsCheckpoint(
-                event.entry().sequence(), latest.millis(), latest.count(), next);
-    }
+    return new ExpiredEventsCheckpoint(
+        event.entry().sequence(), latest.millis(), latest.count(), next);
+  }
 }

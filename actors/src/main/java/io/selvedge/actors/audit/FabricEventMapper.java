@@ -12,56 +12,51 @@ import java.util.List;
 
 /** Converts the events of the Fabric entity to audit events. */
 final class FabricEventMapper {
-    private FabricEventMapper() {}
+  private FabricEventMapper() {}
 
-    static AuditEventMapper read(FabricEvent event) {
-        return switch (event) {
-            case FabricEvent.Created(var cluster, _, var cidr) ->
-                    summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
-            case FabricEvent.IntentAccepted(var revision, var digest, var fabric) ->
-                    summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
-                            .withChanges(new AuditFactChange("settings", fact(fabric)));
-            case FabricEvent.IntentPartAccepted(var revision) ->
-                    summarize(
-                            "intent revision %d accepted as one part of a large change"
-                                    .formatted(revision));
-            case FabricEvent.NodeAdded(var name, var uid, _) ->
-                    summarize("node %s (uid %s) added to the fabric".formatted(name, uid));
-            case FabricEvent.NodeRemoved(var name) ->
-                    summarize("node " + name + " removed from the fabric");
-            case FabricEvent.ResourceAdded(var entity) ->
-                    summarize(
-                            "%s %s seen for the first time"
-                                    .formatted(PersistenceIds.kind(entity.kind()), entity.id()));
-            case FabricEvent.ResourcesPruned(var entities) ->
-                    summarize(
-                            "%d removed Services dropped from the directory"
-                                    .formatted(entities.size()));
-            case FabricEvent.AddressAllocated(var uid, var address) ->
-                    summarize("node %s was allocated fabric address %s".formatted(uid, address));
-            case FabricEvent.PodCidrAllocated(var uid, var cidr) ->
-                    summarize(
-                            "node %s was allocated pod CIDR %s from a pod pool"
-                                    .formatted(uid, cidr));
-            case FabricEvent.PodCidrsClaimed(var uid, var version, var cidrs) ->
-                    summarize("node %s claimed pod CIDRs %s".formatted(uid, Texts.of(cidrs)))
-                            .causedByIntent(version, "declared in a manifest");
-            case FabricEvent.KeysRegistered(var uid, _) ->
-                    summarize("keys of node " + uid + " registered");
-            case FabricEvent.KeyBlocked(var key) ->
-                    summarize("revoked key " + key + " blocked from reuse");
-            case FabricEvent.EpochStarted(var epoch) ->
-                    summarize("authority epoch %d started".formatted(epoch));
-            case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
-            case FabricEvent.Published(var record) -> AuditEventMapper.published(record);
-        };
-    }
+  static AuditEventMapper read(FabricEvent event) {
+    return switch (event) {
+      case FabricEvent.Created(var cluster, _, var cidr) ->
+          summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
+      case FabricEvent.IntentAccepted(var revision, var digest, var fabric) ->
+          summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
+              .withChanges(new AuditFactChange("settings", fact(fabric)));
+      case FabricEvent.IntentPartAccepted(var revision) ->
+          summarize(
+              "intent revision %d accepted as one part of a large change".formatted(revision));
+      case FabricEvent.NodeAdded(var name, var uid, _) ->
+          summarize("node %s (uid %s) added to the fabric".formatted(name, uid));
+      case FabricEvent.NodeRemoved(var name) ->
+          summarize("node " + name + " removed from the fabric");
+      case FabricEvent.ResourceAdded(var entity) ->
+          summarize(
+              "%s %s seen for the first time"
+                  .formatted(PersistenceIds.kind(entity.kind()), entity.id()));
+      case FabricEvent.ResourcesPruned(var entities) ->
+          summarize("%d removed Services dropped from the directory".formatted(entities.size()));
+      case FabricEvent.AddressAllocated(var uid, var address) ->
+          summarize("node %s was allocated fabric address %s".formatted(uid, address));
+      case FabricEvent.PodCidrAllocated(var uid, var cidr) ->
+          summarize("node %s was allocated pod CIDR %s from a pod pool".formatted(uid, cidr));
+      case FabricEvent.PodCidrsClaimed(var uid, var version, var cidrs) ->
+          summarize("node %s claimed pod CIDRs %s".formatted(uid, Texts.of(cidrs)))
+              .causedByIntent(version, "declared in a manifest");
+      case FabricEvent.KeysRegistered(var uid, _) ->
+          summarize("keys of node " + uid + " registered");
+      case FabricEvent.KeyBlocked(var key) ->
+          summarize("revoked key " + key + " blocked from reuse");
+      case FabricEvent.EpochStarted(var epoch) ->
+          summarize("authority epoch %d started".formatted(epoch));
+      case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+      case FabricEvent.Published(var record) -> AuditEventMapper.published(record);
+    };
+  }
 
-    private static AuditFact.DeclaredFabricSettings fact(FabricIntent fabric) {
-        return new AuditFact.DeclaredFabricSettings(
-                fabric.cluster(),
-                Texts.of(fabric.clusterCidrs()),
-                Texts.of(fabric.serviceCidrs()),
-                List.copyOf(fabric.connectors().keySet()));
-    }
+  private static AuditFact.DeclaredFabricSettings fact(FabricIntent fabric) {
+    return new AuditFact.DeclaredFabricSettings(
+        fabric.cluster(),
+        Texts.of(fabric.clusterCidrs()),
+        Texts.of(fabric.serviceCidrs()),
+        List.copyOf(fabric.connectors().keySet()));
+  }
 }

@@ -14,105 +14,105 @@ import org.jspecify.annotations.Nullable;
  * @param fabric the fabric's settings, or null if the fabric did not exist yet
  */
 public record FabricStatus(
-        Instant at,
-        @Nullable DeclaredFabricSettings fabric,
-        List<Node> nodes,
-        List<Tunnel> tunnels,
-        List<Community> communities,
-        List<Service> services) {
-    public FabricStatus {
-        nodes = List.copyOf(nodes);
-        tunnels = List.copyOf(tunnels);
-        communities = List.copyOf(communities);
-        services = List.copyOf(services);
+    Instant at,
+    @Nullable DeclaredFabricSettings fabric,
+    List<Node> nodes,
+    List<Tunnel> tunnels,
+    List<Community> communities,
+    List<Service> services) {
+  public FabricStatus {
+    nodes = List.copyOf(nodes);
+    tunnels = List.copyOf(tunnels);
+    communities = List.copyOf(communities);
+    services = List.copyOf(services);
+  }
+
+  FabricStatus at(Instant moment) {
+    return new FabricStatus(moment, fabric, nodes, tunnels, communities, services);
+  }
+
+  /** Returns whether the status is empty, as it is before the fabric's first event. */
+  public boolean hasNothing() {
+    return fabric == null && nodes.isEmpty() && communities.isEmpty() && services.isEmpty();
+  }
+
+  /**
+   * The status of a node that was declared at the queried time.
+   *
+   * @param fabricAddress the node's fabric address, or null if none was allocated yet
+   * @param problem the reason why the node's allocation was rejected, or null if there is no
+   *     problem
+   * @param health the health of the node itself, or null if the node has not reported it
+   */
+  public record Node(
+      String name,
+      String subject,
+      Instant since,
+      List<String> roles,
+      String site,
+      String zone,
+      String region,
+      List<String> communities,
+      @Nullable String fabricAddress,
+      List<String> podCidrs,
+      @Nullable String problem,
+      @Nullable NodeHealthPeriod health) {}
+
+  /**
+   * The health of a node during one period.
+   *
+   * @param state {@code healthy}, {@code degraded}, {@code down}, {@code offline} or {@code
+   *     unknown}
+   * @param cause the reason why the node is not healthy, or null if it is healthy
+   * @param until the end of the period, or null if the period has not ended
+   */
+  public record NodeHealthPeriod(
+      String state, @Nullable String cause, Instant since, @Nullable Instant until) {
+    /** The state of a node that the cloud cannot reach. */
+    public static final String OFFLINE = "offline";
+
+    /** The cause of the state {@link #OFFLINE}. */
+    public static final String UNREACHABLE = "the node is switched off or disconnected";
+
+    static NodeHealthPeriod offline(Instant since, @Nullable Instant until) {
+      return new NodeHealthPeriod(OFFLINE, UNREACHABLE, since, until);
     }
+  }
 
-    FabricStatus at(Instant moment) {
-        return new FabricStatus(moment, fabric, nodes, tunnels, communities, services);
-    }
+  /**
+   * The status of a tunnel between two named nodes. If the two ends report different states, the
+   * tunnel has the worse state.
+   *
+   * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
+   * @param cause the reason why pod traffic fails and the node that found it, or null
+   * @param until the time at which the failure ended or its cause changed, or null
+   */
+  public record Tunnel(
+      String low,
+      String high,
+      TunnelHealth state,
+      Instant since,
+      boolean backbone,
+      List<TunnelEnd> ends,
+      @Nullable String cause,
+      @Nullable Instant until) {}
 
-    /** Returns whether the status is empty, as it is before the fabric's first event. */
-    public boolean hasNothing() {
-        return fabric == null && nodes.isEmpty() && communities.isEmpty() && services.isEmpty();
-    }
+  /** The state of a tunnel as reported by one of its two nodes. */
+  public record TunnelEnd(
+      String reporter,
+      TunnelHealth state,
+      String detail,
+      Instant since,
+      @Nullable String cause,
+      @Nullable Instant until) {
+    /** The detail of a direct path over the LAN. */
+    public static final String ON_LAN = "on the LAN";
+  }
 
-    /**
-     * The status of a node that was declared at the queried time.
-     *
-     * @param fabricAddress the node's fabric address, or null if none was allocated yet
-     * @param problem the reason why the node's allocation was rejected, or null if there is no
-     *     problem
-     * @param health the health of the node itself, or null if the node has not reported it
-     */
-    public record Node(
-            String name,
-            String subject,
-            Instant since,
-            List<String> roles,
-            String site,
-            String zone,
-            String region,
-            List<String> communities,
-            @Nullable String fabricAddress,
-            List<String> podCidrs,
-            @Nullable String problem,
-            @Nullable NodeHealthPeriod health) {}
+  /** The status of a Community, with the names of its member nodes. */
+  public record Community(String name, Instant since, List<String> members) {}
 
-    /**
-     * The health of a node during one period.
-     *
-     * @param state {@code healthy}, {@code degraded}, {@code down}, {@code offline} or {@code
-     *     unknown}
-     * @param cause the reason why the node is not healthy, or null if it is healthy
-     * @param until the end of the period, or null if the period has not ended
-     */
-    public record NodeHealthPeriod(
-            String state, @Nullable String cause, Instant since, @Nullable Instant until) {
-        /** The state of a node that the cloud cannot reach. */
-        public static final String OFFLINE = "offline";
-
-        /** The cause of the state {@link #OFFLINE}. */
-        public static final String UNREACHABLE = "the node is switched off or disconnected";
-
-        static NodeHealthPeriod offline(Instant since, @Nullable Instant until) {
-            return new NodeHealthPeriod(OFFLINE, UNREACHABLE, since, until);
-        }
-    }
-
-    /**
-     * The status of a tunnel between two named nodes. If the two ends report different states, the
-     * tunnel has the worse state.
-     *
-     * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
-     * @param cause the reason why pod traffic fails and the node that found it, or null
-     * @param until the time at which the failure ended or its cause changed, or null
-     */
-    public record Tunnel(
-            String low,
-            String high,
-            TunnelHealth state,
-            Instant since,
-            boolean backbone,
-            List<TunnelEnd> ends,
-            @Nullable String cause,
-            @Nullable Instant until) {}
-
-    /** The state of a tunnel as reported by one of its two nodes. */
-    public record TunnelEnd(
-            String reporter,
-            TunnelHealth state,
-            String detail,
-            Instant since,
-            @Nullable String cause,
-            @Nullable Instant until) {
-        /** The detail of a direct path over the LAN. */
-        public static final String ON_LAN = "on the LAN";
-    }
-
-    /** The status of a Community, with the names of its member nodes. */
-    public record Community(String name, Instant since, List<String> members) {}
-
-    /** The status of a service, with its number of pods. */
-    public record Service(
-            String name, Instant since, List<String> clusterIps, List<String> ports, int pods) {}
+  /** The status of a service, with its number of pods. */
+  public record Service(
+      String name, Instant since, List<String> clusterIps, List<String> ports, int pods) {}
 }

@@ -22,27 +22,18 @@ import org.jspecify.annotations.Nullable;
  * @param details the event itself, as JSON
  */
 public record HistoryEntry(
-        EntityId entity,
-        long sequence,
-        String event,
-        String message,
-        HybridTimestamp happened,
-        @Nullable Instant nodeTime,
-        Instant receivedAt,
-        @Nullable String reporter,
-        @Nullable ReportCause cause,
-        String details) {
-    HistoryEntry at(HybridTimestamp moment) {
-        return new HistoryEntry(
-                entity,
-                sequence,
-                event,
-                message,
-                moment,
-                nodeTime,
-                receivedAt,
-                reporter,
-                cause,
-                details);
-    }
+    EntityId entity,
+    long sequence,
+    String event,
+    String message,
+    HybridTimestamp happened,
+    @Nullable Instant nodeTime,
+    Instant receivedAt,
+    @Nullable String reporter,
+    @Nullable ReportCause cause,
+    String details) {
+  HistoryEntry at(HybridTimestamp moment) {
+    return new HistoryEntry(
+        entity, sequence, event, message, moment, nodeTime, receivedAt, reporter, cause, details);
+  }
 }

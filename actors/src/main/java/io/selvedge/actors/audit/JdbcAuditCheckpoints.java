@@ -23,57 +23,55 @@ import org.jspecify.annotations.Nullable;
  * delete rows of the snapshot table, because they replace the events that have expired.
  */
 record JdbcAuditCheckpoints(Connection connection) {
-    private static final String PREFIX = "Audit|";
+  private static final String PREFIX = "Audit|";
 
-    /** The id of the row that has the latest time of all checkpoints. */
-    private static final String LATEST = PREFIX + "latest";
+  /** The id of the row that has the latest time of all checkpoints. */
+  private static final String LATEST = PREFIX + "latest";
 
-    /** The id of Akka's JSON serializer. Akka never reads these rows. */
-    private static final int JSON_SERIALIZER = 31;
+  /** The id of Akka's JSON serializer. Akka never reads these rows. */
+  private static final int JSON_SERIALIZER = 31;
 
-    ExpiredEventsCheckpoint of(EntityId entity) throws SQLException {
-        return read(id(entity));
+  ExpiredEventsCheckpoint of(EntityId entity) throws SQLException {
+    return read(id(entity));
+  }
+
+  /** Returns the time up to which events of any entity have expired, or null if none has. */
+  @Nullable Instant expiredUntil() throws SQLException {
+    return read(LATEST).expiredUntil();
+  }
+
+  /** Replaces an entity's checkpoint. The caller's transaction must exclude other writers. */
+  void save(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
+    write(id(entity), checkpoint);
+    if (checkpoint.millis() > read(LATEST).millis()) {
+      write(
+          LATEST,
+          new ExpiredEventsCheckpoint(
+              1, checkpoint.millis(), 0, ExpiredEventsCheckpoint.NONE.parts()));
     }
+  }
 
-    /** Returns the time up to which events of any entity have expired, or null if none has. */
-    @Nullable Instant expiredUntil() throws SQLException {
-        return read(LATEST).expiredUntil();
-    }
+  private static String id(EntityId entity) {
+    return PREFIX + PersistenceIds.of(entity).id();
+  }
 
-    /** Replaces an entity's checkpoint. The caller's transaction must exclude other writers. */
-    void save(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
-        write(id(entity), checkpoint);
-        if (checkpoint.millis() > read(LATEST).millis()) {
-            write(
-                    LATEST,
-                    new ExpiredEventsCheckpoint(
-                            1, checkpoint.millis(), 0, ExpiredEventsCheckpoint.NONE.parts()));
-        }
-    }
+  private ExpiredEventsCheckpoint read(String id) throws SQLException {
+    var sql = "SELECT snapshot_payload FROM snapshot WHERE persistence_id = ?";
+    var found = Sql.query(connection, sql, row -> new String(row.getBytes(1), UTF_8), id);
+    return found.isEmpty() ? ExpiredEventsCheckpoint.NONE : AuditJson.checkpoint(found.getFirst());
+  }
 
-    private static String id(EntityId entity) {
-        return PREFIX + PersistenceIds.of(entity).id();
-    }
-
-    private ExpiredEventsCheckpoint read(String id) throws SQLException {
-        var sql = "SELECT snapshot_payload FROM snapshot WHERE persistence_id = ?";
-        var found = Sql.query(connection, sql, row -> new String(row.getBytes(1), UTF_8), id);
-        return found.isEmpty()
-                ? ExpiredEventsCheckpoint.NONE
-                : AuditJson.checkpoint(found.getFirst());
-    }
-
-    private void write(String id, ExpiredEventsCheckpoint checkpoint) throws SQLException {
-        Sql.update(connection, "DELETE FROM snapshot WHERE persistence_id = ?", id);
-        Sql.update(
-                connection,
-                "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot_ser_id,"
-                        + " snapshot_ser_manifest, snapshot_payload) VALUES (?, ?, ?, ?, ?, ?)",
-                id,
-                checkpoint.sequence(),
-                checkpoint.millis(),
-                JSON_SERIALIZER,
-                "ExpiredEventsCheckpoint",
-                AuditJson.text(checkpoint).getBytes(UTF_8));
-    }
+  private void write(String id, ExpiredEventsCheckpoint checkpoint) throws SQLException {
+    Sql.update(connection, "DELETE FROM snapshot WHERE persistence_id = ?", id);
+    Sql.update(
+        connection,
+        "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot_ser_id,"
+            + " snapshot_ser_manifest, snapshot_payload) VALUES (?, ?, ?, ?, ?, ?)",
+        id,
+        checkpoint.sequence(),
+        checkpoint.millis(),
+        JSON_SERIALIZER,
+        "ExpiredEventsCheckpoint",
+        AuditJson.text(checkpoint).getBytes(UTF_8));
+  }
 }

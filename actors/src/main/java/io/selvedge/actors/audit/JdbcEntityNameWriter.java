@@ -14,45 +14,45 @@ import java.sql.SQLException;
  * refers to the entity that received it last.
  */
 final class JdbcEntityNameWriter implements AutoCloseable {
-    private final PreparedStatement update;
-    private final PreparedStatement insert;
+  private final PreparedStatement update;
+  private final PreparedStatement insert;
 
-    JdbcEntityNameWriter(Connection connection) throws SQLException {
-        update =
-                connection.prepareStatement(
-                        "UPDATE entity_name SET entity = CASE WHEN since <= ? THEN ? ELSE entity END,"
-                                + " since = GREATEST(since, ?) WHERE kind = ? AND name = ?");
-        insert = connection.prepareStatement("INSERT INTO entity_name VALUES (?, ?, ?, ?)");
-    }
+  JdbcEntityNameWriter(Connection connection) throws SQLException {
+    update =
+        connection.prepareStatement(
+            "UPDATE entity_name SET entity = CASE WHEN since <= ? THEN ? ELSE entity END,"
+                + " since = GREATEST(since, ?) WHERE kind = ? AND name = ?");
+    insert = connection.prepareStatement("INSERT INTO entity_name VALUES (?, ?, ?, ?)");
+  }
 
-    void record(AuditEvent event) throws SQLException {
-        if (event.entry().sequence() == 1) {
-            recordId(event.entity());
-        }
-        if (event.name() != null) {
-            name(event.entity(), event.name(), event.millis());
-        }
+  void record(AuditEvent event) throws SQLException {
+    if (event.entry().sequence() == 1) {
+      recordId(event.entity());
     }
+    if (event.name() != null) {
+      name(event.entity(), event.name(), event.millis());
+    }
+  }
 
-    /** Records that an entity's id is one of its names. */
-    void recordId(EntityId entity) throws SQLException {
-        // A site often has the name of a node or a Community, which must not become ambiguous.
-        if (entity.kind() != EntityKind.SITE) {
-            name(entity, entity.id(), 0);
-        }
+  /** Records that an entity's id is one of its names. */
+  void recordId(EntityId entity) throws SQLException {
+    // A site often has the name of a node or a Community, which must not become ambiguous.
+    if (entity.kind() != EntityKind.SITE) {
+      name(entity, entity.id(), 0);
     }
+  }
 
-    private void name(EntityId entity, String name, long since) throws SQLException {
-        var kind = entity.kind().name();
-        var id = entity.id();
-        if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
-            Sql.bind(insert, kind, name, id, since).executeUpdate();
-        }
+  private void name(EntityId entity, String name, long since) throws SQLException {
+    var kind = entity.kind().name();
+    var id = entity.id();
+    if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
+      Sql.bind(insert, kind, name, id, since).executeUpdate();
     }
+  }
 
-    @Override
-    public void close() throws SQLException {
-        update.close();
-        insert.close();
-    }
+  @Override
+  public void close() throws SQLException {
+    update.close();
+    insert.close();
+  }
 }

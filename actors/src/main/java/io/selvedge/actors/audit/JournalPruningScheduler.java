@@ -18,88 +18,84 @@ import org.slf4j.LoggerFactory;
  * The Akka cluster component that applies an {@link AuditRetention} to the journal periodically.
  */
 public final class JournalPruningScheduler implements AkkaClusterComponent {
-    private static final Logger LOG = LoggerFactory.getLogger(JournalPruningScheduler.class);
+  private static final Logger LOG = LoggerFactory.getLogger(JournalPruningScheduler.class);
 
-    /**
-     * The delay after a failed pass, and of the first pass. A host that has just booted sets its
-     * clock in the meantime.
-     */
-    private static final Duration SHORT_DELAY = Duration.ofHours(1);
+  /**
+   * The delay after a failed pass, and of the first pass. A host that has just booted sets its
+   * clock in the meantime.
+   */
+  private static final Duration SHORT_DELAY = Duration.ofHours(1);
 
-    private static final Duration INTERVAL = Duration.ofHours(6);
+  private static final Duration INTERVAL = Duration.ofHours(6);
 
-    private final Journal journal;
-    private final AuditRetention retention;
-    private final InstantSource clock;
-    private volatile List<Problem> problems = List.of();
+  private final Journal journal;
+  private final AuditRetention retention;
+  private final InstantSource clock;
+  private volatile List<Problem> problems = List.of();
 
-    public JournalPruningScheduler(Journal journal, AuditRetention retention, InstantSource clock) {
-        this.journal = journal;
-        this.retention = retention;
-        this.clock = clock;
+  public JournalPruningScheduler(Journal journal, AuditRetention retention, InstantSource clock) {
+    this.journal = journal;
+    this.retention = retention;
+    this.clock = clock;
+  }
+
+  @Override
+  public void startOn(ActorSystem<?> system) {
+    if (!retention.retainsAll()) {
+      schedule(system, SHORT_DELAY);
     }
+  }
 
-    @Override
-    public void startOn(ActorSystem<?> system) {
-        if (!retention.retainsAll()) {
-            schedule(system, SHORT_DELAY);
-        }
-    }
+  /** Returns the error of the last pass with its fix, or nothing if it succeeded. Thread-safe. */
+  public List<Problem> problems() {
+    return problems;
+  }
 
-    /** Returns the error of the last pass with its fix, or nothing if it succeeded. Thread-safe. */
-    public List<Problem> problems() {
-        return problems;
-    }
+  private void schedule(ActorSystem<?> system, Duration delay) {
+    var _ =
+        system
+            .scheduler()
+            .scheduleOnce(
+                delay,
+                () -> {
+                  try {
+                    prune(system);
+                  } finally {
+                    schedule(system, problems.isEmpty() ? INTERVAL : SHORT_DELAY);
+                  }
+                },
+                system.dispatchers().lookup(DispatcherSelector.blocking()));
+  }
 
-    private void schedule(ActorSystem<?> system, Duration delay) {
-        var _ =
-                system.scheduler()
-                        .scheduleOnce(
-                                delay,
-                                () -> {
-                                    try {
-                                        prune(system);
-                                    } finally {
-                                        schedule(
-                                                system,
-                                                problems.isEmpty() ? INTERVAL : SHORT_DELAY);
-                                    }
-                                },
-                                system.dispatchers().lookup(DispatcherSelector.blocking()));
+  void prune(ActorSystem<?> system) {
+    try {
+      var cutoff = clock.instant().minus(retention.period());
+      var result =
+          new JournalPruner(journal.reads(), AuditProjectionHandler.mapper(system)).prune(cutoff);
+      if (result.deleted() > 0) {
+        LOG.info(
+            "deleted {} events that were received before {}, as {} specifies",
+            result.deleted(),
+            cutoff,
+            AuditRetention.FIELD);
+      }
+      if (result.failed() > 0) {
+        report("%d objects failed, such as %s".formatted(result.failed(), result.problem()));
+      } else {
+        problems = List.of();
+      }
+    } catch (SQLException | RuntimeException failed) {
+      report(failed.toString());
     }
+  }
 
-    void prune(ActorSystem<?> system) {
-        try {
-            var cutoff = clock.instant().minus(retention.period());
-            var result =
-                    new JournalPruner(journal.reads(), AuditProjectionHandler.mapper(system))
-                            .prune(cutoff);
-            if (result.deleted() > 0) {
-                LOG.info(
-                        "deleted {} events that were received before {}, as {} specifies",
-                        result.deleted(),
-                        cutoff,
-                        AuditRetention.FIELD);
-            }
-            if (result.failed() > 0) {
-                report(
-                        "%d objects failed, such as %s"
-                                .formatted(result.failed(), result.problem()));
-            } else {
-                problems = List.of();
-            }
-        } catch (SQLException | RuntimeException failed) {
-            report(failed.toString());
-        }
-    }
-
-    private void report(String cause) {
-        var problem =
-                Problem.error(
-                        "failed to delete expired events from the journal (%s)"
-                                .formatted(cause.lines().findFirst().orElse("")),
-                        "check the database, and wait up to an hour for the next attempt");
-        LOG.warn("{}", problem);
-        problems = List.of(problem);
-    }
+  private void report(String cause) {
+    var problem =
+        Problem.error(
+            "failed to delete expired events from the journal (%s)"
+                .formatted(cause.lines().findFirst().orElse("")),
+            "check the database, and wait up to an hour for the next attempt");
+    LOG.warn("{}", problem);
+    problems = List.of(problem);
+  }
 }

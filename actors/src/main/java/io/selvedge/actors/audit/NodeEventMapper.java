@@ -17,173 +17,154 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts the events of a Node entity, including the node's own reports, to audit events. */
 final class NodeEventMapper {
-    static final String DECLARATION_PART = "declaration";
-    private static final String ALLOCATION_PART = "allocation";
-    private static final String PROBLEM_PART = "problem";
-    private static final int MAX_LISTED_COMMUNITIES = 5;
+  static final String DECLARATION_PART = "declaration";
+  private static final String ALLOCATION_PART = "allocation";
+  private static final String PROBLEM_PART = "problem";
+  private static final int MAX_LISTED_COMMUNITIES = 5;
 
-    private NodeEventMapper() {}
+  private NodeEventMapper() {}
 
-    static AuditEventMapper read(EntityId node, NodeEvent event) {
-        return switch (event) {
-            case NodeEvent.Declared(var version, var spec) ->
-                    summarize(
-                                    "node %s declared %s, in %s"
-                                            .formatted(
-                                                    spec.node().name(),
-                                                    rolesAndSite(spec),
-                                                    communities(spec)))
-                            .causedByIntent(version, "declared in a manifest")
-                            .withChanges(new AuditFactChange(DECLARATION_PART, fact(spec)))
-                            .withName(spec.node().name());
-            case NodeEvent.Removed(var version, var reason) ->
-                    summarize("node removed from the fabric")
-                            .causedByIntent(version, describe(reason))
-                            .withChanges(
-                                    new AuditFactChange(DECLARATION_PART, null),
-                                    new AuditFactChange(ALLOCATION_PART, null),
-                                    new AuditFactChange(PROBLEM_PART, null));
-            case NodeEvent.Granted(_, var allocation) -> {
-                var pods = Texts.of(allocation.podCidrs());
-                yield summarize(
-                                "allocated fabric address %s and pod CIDRs %s"
-                                        .formatted(allocation.fabricAddress(), pods))
-                        .withChanges(
-                                new AuditFactChange(
-                                        ALLOCATION_PART,
-                                        new AuditFact.NodeAllocation(
-                                                allocation.fabricAddress().toString(), pods),
-                                        true),
-                                new AuditFactChange(PROBLEM_PART, null));
-            }
-            case NodeEvent.Refused(_, var problem) ->
-                    summarize(problem)
-                            .withChanges(
-                                    new AuditFactChange(
-                                            PROBLEM_PART,
-                                            new AuditFact.AllocationRejection(problem)));
-            case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
-            case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
-            case NodeEvent.EpochOpened(var epoch, _, _) ->
-                    summarize("report numbering restarted in epoch %d".formatted(epoch));
-            case NodeEvent.ReportsLost(var first, var last, var at, var hlc, var receivedAt) ->
-                    summarize(
-                                    "reports %d to %d of the node were lost"
-                                            .formatted(first.number(), last))
-                            .reportedBy(new ReporterAndTimestamps(node.id(), at, hlc, receivedAt));
-            case NodeEvent.Reported it ->
-                    read(
-                            it.timestamped().report(),
-                            new ReporterAndTimestamps(
-                                    node.id(),
-                                    it.timestamped().at(),
-                                    it.timestamped().hlc(),
-                                    it.receivedAt()));
-            case NodeEvent.TunnelReportsAcked(var peer, var upTo) ->
-                    summarize(
-                            "reports about the tunnel to %s were journaled up to report %s"
-                                    .formatted(peer.uid(), upTo));
-        };
+  static AuditEventMapper read(EntityId node, NodeEvent event) {
+    return switch (event) {
+      case NodeEvent.Declared(var version, var spec) ->
+          summarize(
+                  "node %s declared %s, in %s"
+                      .formatted(spec.node().name(), rolesAndSite(spec), communities(spec)))
+              .causedByIntent(version, "declared in a manifest")
+              .withChanges(new AuditFactChange(DECLARATION_PART, fact(spec)))
+              .withName(spec.node().name());
+      case NodeEvent.Removed(var version, var reason) ->
+          summarize("node removed from the fabric")
+              .causedByIntent(version, describe(reason))
+              .withChanges(
+                  new AuditFactChange(DECLARATION_PART, null),
+                  new AuditFactChange(ALLOCATION_PART, null),
+                  new AuditFactChange(PROBLEM_PART, null));
+      case NodeEvent.Granted(_, var allocation) -> {
+        var pods = Texts.of(allocation.podCidrs());
+        yield summarize(
+                "allocated fabric address %s and pod CIDRs %s"
+                    .formatted(allocation.fabricAddress(), pods))
+            .withChanges(
+                new AuditFactChange(
+                    ALLOCATION_PART,
+                    new AuditFact.NodeAllocation(allocation.fabricAddress().toString(), pods),
+                    true),
+                new AuditFactChange(PROBLEM_PART, null));
+      }
+      case NodeEvent.Refused(_, var problem) ->
+          summarize(problem)
+              .withChanges(
+                  new AuditFactChange(PROBLEM_PART, new AuditFact.AllocationRejection(problem)));
+      case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+      case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
+      case NodeEvent.EpochOpened(var epoch, _, _) ->
+          summarize("report numbering restarted in epoch %d".formatted(epoch));
+      case NodeEvent.ReportsLost(var first, var last, var at, var hlc, var receivedAt) ->
+          summarize("reports %d to %d of the node were lost".formatted(first.number(), last))
+              .reportedBy(new ReporterAndTimestamps(node.id(), at, hlc, receivedAt));
+      case NodeEvent.Reported it ->
+          read(
+              it.timestamped().report(),
+              new ReporterAndTimestamps(
+                  node.id(), it.timestamped().at(), it.timestamped().hlc(), it.receivedAt()));
+      case NodeEvent.TunnelReportsAcked(var peer, var upTo) ->
+          summarize(
+              "reports about the tunnel to %s were journaled up to report %s"
+                  .formatted(peer.uid(), upTo));
+    };
+  }
+
+  private static AuditEventMapper read(Report report, ReporterAndTimestamps origin) {
+    var summary = summarize(describe(report)).asEvent(AuditEventMapper.eventName(report));
+    if (!(report instanceof Report.Health health)) {
+      return summary.because(report.cause()).reportedBy(origin);
     }
+    var read = summary.becauseOf(health.change(), origin);
+    return health.peer() == null
+        ? read.withChanges(AuditFactChange.ofHealth(null, health.change()))
+        : read;
+  }
 
-    private static AuditEventMapper read(Report report, ReporterAndTimestamps origin) {
-        var summary = summarize(describe(report)).asEvent(AuditEventMapper.eventName(report));
-        if (!(report instanceof Report.Health health)) {
-            return summary.because(report.cause()).reportedBy(origin);
-        }
-        var read = summary.becauseOf(health.change(), origin);
-        return health.peer() == null
-                ? read.withChanges(AuditFactChange.ofHealth(null, health.change()))
-                : read;
-    }
+  private static String describe(@Nullable RemovalReason reason) {
+    return switch (reason) {
+      case REVOKED -> "the node's keys were revoked";
+      case UNDECLARED -> "the node's manifest was deleted";
+      case null -> "the node's keys were revoked or its manifest was deleted";
+    };
+  }
 
-    private static String describe(@Nullable RemovalReason reason) {
-        return switch (reason) {
-            case REVOKED -> "the node's keys were revoked";
-            case UNDECLARED -> "the node's manifest was deleted";
-            case null -> "the node's keys were revoked or its manifest was deleted";
-        };
-    }
+  private static String describe(Report report) {
+    return switch (report) {
+      case Report.Started _ -> "node agent started";
+      case Report.PlanChanged it ->
+          "desired state changed: %d resources or peers added, %d removed"
+              .formatted(it.added(), it.removed());
+      case Report.Tunnel it ->
+          withPeer(TunnelEventMapper.describe(it.stage(), it.pathKind()), it.peer());
+      case Report.Health it ->
+          it.peer() == null
+              ? "node is " + it.change().level()
+              : withPeer(TunnelEventMapper.describe(it.change().level()), it.peer());
+      case Report.PlannedPeerRange it ->
+          it.peers().isEmpty()
+              ? "the node has no planned tunnels"
+              : it.peers().stream()
+                  .map(Subject::uid)
+                  .collect(Collectors.joining(", ", "the node has planned tunnels to ", ""));
+      case Report.RecordRejected it ->
+          it.times() == 1
+              ? "rejected a record from " + it.from()
+              : "rejected records from %s (%d times)".formatted(it.from(), it.times());
+      case Report.DriftRepaired it ->
+          "repaired configuration drift in "
+              + it.driver()
+              + (it.operations() == 1 ? "" : " (%d operations)".formatted(it.operations()));
+      case Report.Fault it ->
+          "component '%s' %s"
+              .formatted(it.component(), it.resolved() ? "recovered from a fault" : "has a fault");
+      case Report.LostReportsPlaceholder it ->
+          switch (it.reason()) {
+            case NO_ROOM ->
+                "dropped %d reports because the outbox was full".formatted(it.numbers());
+            case DISK ->
+                "lost at least %d reports that were stored on the node's disk"
+                    .formatted(it.numbers());
+          };
+      case Report.Unknown _ -> "received a report that requires a newer version of Selvedge";
+    };
+  }
 
-    private static String describe(Report report) {
-        return switch (report) {
-            case Report.Started _ -> "node agent started";
-            case Report.PlanChanged it ->
-                    "desired state changed: %d resources or peers added, %d removed"
-                            .formatted(it.added(), it.removed());
-            case Report.Tunnel it ->
-                    withPeer(TunnelEventMapper.describe(it.stage(), it.pathKind()), it.peer());
-            case Report.Health it ->
-                    it.peer() == null
-                            ? "node is " + it.change().level()
-                            : withPeer(TunnelEventMapper.describe(it.change().level()), it.peer());
-            case Report.PlannedPeerRange it ->
-                    it.peers().isEmpty()
-                            ? "the node has no planned tunnels"
-                            : it.peers().stream()
-                                    .map(Subject::uid)
-                                    .collect(
-                                            Collectors.joining(
-                                                    ", ", "the node has planned tunnels to ", ""));
-            case Report.RecordRejected it ->
-                    it.times() == 1
-                            ? "rejected a record from " + it.from()
-                            : "rejected records from %s (%d times)"
-                                    .formatted(it.from(), it.times());
-            case Report.DriftRepaired it ->
-                    "repaired configuration drift in "
-                            + it.driver()
-                            + (it.operations() == 1
-                                    ? ""
-                                    : " (%d operations)".formatted(it.operations()));
-            case Report.Fault it ->
-                    "component '%s' %s"
-                            .formatted(
-                                    it.component(),
-                                    it.resolved() ? "recovered from a fault" : "has a fault");
-            case Report.LostReportsPlaceholder it ->
-                    switch (it.reason()) {
-                        case NO_ROOM ->
-                                "dropped %d reports because the outbox was full"
-                                        .formatted(it.numbers());
-                        case DISK ->
-                                "lost at least %d reports that were stored on the node's disk"
-                                        .formatted(it.numbers());
-                    };
-            case Report.Unknown _ -> "received a report that requires a newer version of Selvedge";
-        };
-    }
+  private static String withPeer(String text, Subject peer) {
+    return text + " (peer " + peer.uid() + ")";
+  }
 
-    private static String withPeer(String text, Subject peer) {
-        return text + " (peer " + peer.uid() + ")";
-    }
+  private static String rolesAndSite(NodeSpec spec) {
+    var roles = Texts.join(" and ", spec.node().roles());
+    return spec.node().site().isEmpty()
+        ? "as " + roles
+        : "as %s at site %s".formatted(roles, spec.node().site());
+  }
 
-    private static String rolesAndSite(NodeSpec spec) {
-        var roles = Texts.join(" and ", spec.node().roles());
-        return spec.node().site().isEmpty()
-                ? "as " + roles
-                : "as %s at site %s".formatted(roles, spec.node().site());
+  private static String communities(NodeSpec spec) {
+    var names = spec.communities();
+    if (names.size() <= 1) {
+      return names.isEmpty() ? "no Community" : "Community " + names.first();
     }
+    return names.size() > MAX_LISTED_COMMUNITIES
+        ? names.size() + " Communities"
+        : "Communities " + String.join(", ", names);
+  }
 
-    private static String communities(NodeSpec spec) {
-        var names = spec.communities();
-        if (names.size() <= 1) {
-            return names.isEmpty() ? "no Community" : "Community " + names.first();
-        }
-        return names.size() > MAX_LISTED_COMMUNITIES
-                ? names.size() + " Communities"
-                : "Communities " + String.join(", ", names);
-    }
-
-    private static AuditFact.DeclaredNodeAttributes fact(NodeSpec spec) {
-        var node = spec.node();
-        return new AuditFact.DeclaredNodeAttributes(
-                node.name(),
-                Texts.of(node.roles()),
-                node.site(),
-                node.zone(),
-                node.region(),
-                Texts.of(spec.communities()),
-                Texts.of(spec.backbone()));
-    }
+  private static AuditFact.DeclaredNodeAttributes fact(NodeSpec spec) {
+    var node = spec.node();
+    return new AuditFact.DeclaredNodeAttributes(
+        node.name(),
+        Texts.of(node.roles()),
+        node.site(),
+        node.zone(),
+        node.region(),
+        Texts.of(spec.communities()),
+        Texts.of(spec.backbone()));
+  }
 }

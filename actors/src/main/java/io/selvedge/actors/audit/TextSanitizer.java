@@ -10,12 +10,12 @@ import java.util.regex.Pattern;
  * formatting characters and characters that XML forbids are replaced too.
  */
 final class TextSanitizer {
-    private static final Pattern CONTROL =
-            Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\x{FFFE}\\x{FFFF}]");
+  private static final Pattern CONTROL =
+      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\x{FFFE}\\x{FFFF}]");
 
-    private TextSanitizer() {}
+  private TextSanitizer() {}
 
-    static String of(String text) {
-        return CONTROL.matcher(text).replaceAll("\uFFFD");
-    }
+  static String of(String text) {
+    return CONTROL.matcher(text).replaceAll("\uFFFD");
+  }
 }

@@ -10,28 +10,28 @@ import io.selvedge.model.EnumNames;
  * report different states, the worse state applies.
  */
 public enum TunnelHealth {
-    @JsonProperty("refused")
-    REFUSED,
-    @JsonProperty("lost")
-    LOST,
-    @JsonProperty("planned")
-    PLANNED,
-    /** The tunnel has a path, but passes no pod traffic. */
-    @JsonProperty("down")
-    DOWN,
-    /** The tunnel has a path, but passes only some pod traffic. */
-    @JsonProperty("degraded")
-    DEGRADED,
-    /** The tunnel has a path, but a node cannot probe it. */
-    @JsonProperty("unknown")
-    UNKNOWN,
-    @JsonProperty("relayed")
-    RELAYED,
-    @JsonProperty("established")
-    ESTABLISHED;
+  @JsonProperty("refused")
+  REFUSED,
+  @JsonProperty("lost")
+  LOST,
+  @JsonProperty("planned")
+  PLANNED,
+  /** The tunnel has a path, but passes no pod traffic. */
+  @JsonProperty("down")
+  DOWN,
+  /** The tunnel has a path, but passes only some pod traffic. */
+  @JsonProperty("degraded")
+  DEGRADED,
+  /** The tunnel has a path, but a node cannot probe it. */
+  @JsonProperty("unknown")
+  UNKNOWN,
+  @JsonProperty("relayed")
+  RELAYED,
+  @JsonProperty("established")
+  ESTABLISHED;
 
-    @Override
-    public String toString() {
-        return EnumNames.lower(this);
-    }
+  @Override
+  public String toString() {
+    return EnumNames.lower(this);
+  }
 }

@@ -30,38 +30,35 @@ import java.nio.charset.StandardCharsets;
  * @param signer signs with the authority's record key
  */
 public record EntityFactory(String cluster, Signer signer) {
-    private static final Bytes HMAC_KEY_LABEL =
-            Bytes.of("selvedge: messages between entities".getBytes(StandardCharsets.UTF_8));
+  private static final Bytes HMAC_KEY_LABEL =
+      Bytes.of("selvedge: messages between entities".getBytes(StandardCharsets.UTF_8));
 
-    /**
-     * Derives the HMAC key for messages between entities. Only a holder of the authority's private
-     * record key can compute this key.
-     */
-    public Bytes hmacKey() {
-        return Sha256.of(signer.sign(HMAC_KEY_LABEL));
-    }
+  /**
+   * Derives the HMAC key for messages between entities. Only a holder of the authority's private
+   * record key can compute this key.
+   */
+  public Bytes hmacKey() {
+    return Sha256.of(signer.sign(HMAC_KEY_LABEL));
+  }
 
-    public EntityDefinition<?, ?, ?> of(EntityId id) {
-        return switch (id.kind()) {
-            case FABRIC -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
-            case NODE ->
-                    new EntityDefinition<>(
-                            new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
-            case SITE -> new EntityDefinition<>(new SiteEntity(), SiteCommand.class);
-            case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
-            case COMMUNITY ->
-                    new EntityDefinition<>(
-                            new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
-            case MEMBERSHIP ->
-                    new EntityDefinition<>(
-                            new ClusterSetRecordEntity(cluster, id.id(), signer),
-                            ResourceCommand.class);
-            case POLICY ->
-                    new EntityDefinition<>(
-                            new PolicyEntity(cluster, id, signer), PolicyCommand.class);
-            case SERVICE ->
-                    new EntityDefinition<>(
-                            new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);
-        };
-    }
+  public EntityDefinition<?, ?, ?> of(EntityId id) {
+    return switch (id.kind()) {
+      case FABRIC -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
+      case NODE ->
+          new EntityDefinition<>(new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
+      case SITE -> new EntityDefinition<>(new SiteEntity(), SiteCommand.class);
+      case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
+      case COMMUNITY ->
+          new EntityDefinition<>(
+              new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
+      case MEMBERSHIP ->
+          new EntityDefinition<>(
+              new ClusterSetRecordEntity(cluster, id.id(), signer), ResourceCommand.class);
+      case POLICY ->
+          new EntityDefinition<>(new PolicyEntity(cluster, id, signer), PolicyCommand.class);
+      case SERVICE ->
+          new EntityDefinition<>(
+              new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);
+    };
+  }
 }

@@ -10,28 +10,28 @@ import io.selvedge.actors.entity.MessageChunks;
  * Community or service is seen for the first time.
  */
 sealed interface FabricInventoryChange {
-    /** Returns the approximate size of this change in a message, in bytes. */
-    int size();
+  /** Returns the approximate size of this change in a message, in bytes. */
+  int size();
 
-    record NodeAdded(String node, String uid) implements FabricInventoryChange {
-        @Override
-        public int size() {
-            return MessageChunks.size(node, uid);
-        }
+  record NodeAdded(String node, String uid) implements FabricInventoryChange {
+    @Override
+    public int size() {
+      return MessageChunks.size(node, uid);
     }
+  }
 
-    record NodeRemoved(String node) implements FabricInventoryChange {
-        @Override
-        public int size() {
-            return MessageChunks.size(node);
-        }
+  record NodeRemoved(String node) implements FabricInventoryChange {
+    @Override
+    public int size() {
+      return MessageChunks.size(node);
     }
+  }
 
-    /** The first appearance of a Community or service in an intent. */
-    record ResourceAdded(EntityId entity) implements FabricInventoryChange {
-        @Override
-        public int size() {
-            return MessageChunks.size(entity.id());
-        }
+  /** The first appearance of a Community or service in an intent. */
+  record ResourceAdded(EntityId entity) implements FabricInventoryChange {
+    @Override
+    public int size() {
+      return MessageChunks.size(entity.id());
     }
+  }
 }

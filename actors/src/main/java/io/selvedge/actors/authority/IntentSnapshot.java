@@ -16,14 +16,14 @@ import io.selvedge.model.PersistentSortedMap;
  * @param services the services as they are published, with large services split into parts
  */
 record IntentSnapshot(
-        PersistentSortedMap<String, NodeIntent> nodes,
-        PersistentSortedMap<String, NodeKeys> keys,
-        PersistentSortedMap<String, CommunityIntent> communities,
-        PersistentSortedMap<String, ServiceIntent> services) {
-    static final IntentSnapshot EMPTY =
-            new IntentSnapshot(
-                    PersistentSortedMap.empty(),
-                    PersistentSortedMap.empty(),
-                    PersistentSortedMap.empty(),
-                    PersistentSortedMap.empty());
+    PersistentSortedMap<String, NodeIntent> nodes,
+    PersistentSortedMap<String, NodeKeys> keys,
+    PersistentSortedMap<String, CommunityIntent> communities,
+    PersistentSortedMap<String, ServiceIntent> services) {
+  static final IntentSnapshot EMPTY =
+      new IntentSnapshot(
+          PersistentSortedMap.empty(),
+          PersistentSortedMap.empty(),
+          PersistentSortedMap.empty(),
+          PersistentSortedMap.empty());
 }

@@ -37,77 +37,74 @@ import org.jspecify.annotations.Nullable;
  *     that edge, other records may be missing
  */
 public record RebuiltJournal(
-        List<JournaledEvent> history,
-        SortedSet<String> nodes,
-        SortedSet<EntityId> named,
-        long epoch,
-        @Nullable String narrow) {
-    public RebuiltJournal {
-        history = List.copyOf(history);
-    }
+    List<JournaledEvent> history,
+    SortedSet<String> nodes,
+    SortedSet<EntityId> named,
+    long epoch,
+    @Nullable String narrow) {
+  public RebuiltJournal {
+    history = List.copyOf(history);
+  }
 
-    /**
-     * Rebuilds an authority's journal from records that were collected from nodes.
-     *
-     * @param root the root key under which grants are trusted
-     * @param authority the public key of the authority whose records are recovered; the private key
-     *     is not needed
-     * @param signedRecords verified records from any writers, possibly with several versions of the
-     *     same record
-     * @throws IllegalArgumentException if the records do not include the fabric settings
-     */
-    public static RebuiltJournal of(
-            String cluster,
-            RecordPublicKey root,
-            RecordPublicKey authority,
-            Collection<SignedRecord> signedRecords) {
-        var newest = SignedRecordFilters.newest(signedRecords);
-        var view = View.of(SignedRecordFilters.decoded(newest), root);
-        var host =
-                new InMemoryAuthority(
-                        cluster, new FailingSigner(authority), new SplittableRandom(0));
-        var own = newest.stream().filter(record -> record.writer().equals(authority)).toList();
-        IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own)
-                .forEach(host::send);
-        host.settle();
-        var directory =
-                host.directory()
-                        .orElseThrow(() ->
-                                new IllegalArgumentException(
-                                        ("cannot rebuild the journal: the records do not"
-                                                        + " include the settings of fabric %s signed by"
-                                                        + " authority %s")
-                                                .formatted(cluster, authority)));
-        return new RebuiltJournal(
-                host.history(),
-                new TreeSet<>(directory.members().keySet()),
-                new TreeSet<>(directory.resources().values()),
-                directory.intentVersion().epoch(),
-                narrow(view, own));
-    }
+  /**
+   * Rebuilds an authority's journal from records that were collected from nodes.
+   *
+   * @param root the root key under which grants are trusted
+   * @param authority the public key of the authority whose records are recovered; the private key
+   *     is not needed
+   * @param signedRecords verified records from any writers, possibly with several versions of the
+   *     same record
+   * @throws IllegalArgumentException if the records do not include the fabric settings
+   */
+  public static RebuiltJournal of(
+      String cluster,
+      RecordPublicKey root,
+      RecordPublicKey authority,
+      Collection<SignedRecord> signedRecords) {
+    var newest = SignedRecordFilters.newest(signedRecords);
+    var view = View.of(SignedRecordFilters.decoded(newest), root);
+    var host =
+        new InMemoryAuthority(cluster, new FailingSigner(authority), new SplittableRandom(0));
+    var own = newest.stream().filter(record -> record.writer().equals(authority)).toList();
+    IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own).forEach(host::send);
+    host.settle();
+    var directory =
+        host.directory()
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    ("cannot rebuild the journal: the records do not"
+                            + " include the settings of fabric %s signed by"
+                            + " authority %s")
+                        .formatted(cluster, authority)));
+    return new RebuiltJournal(
+        host.history(),
+        new TreeSet<>(directory.members().keySet()),
+        new TreeSet<>(directory.resources().values()),
+        directory.intentVersion().epoch(),
+        narrow(view, own));
+  }
 
-    private static @Nullable String narrow(View view, List<SignedRecord> own) {
-        var scopes = own.stream().map(SignedRecord::scope).collect(Collectors.toSet());
-        for (var grant : view.grants().entrySet()) {
-            var subscriptions = view.subscriptions(grant.getKey());
-            if (grant.getValue().payload().isEdge()
-                    && scopes.stream().allMatch(subscriptions::covers)) {
-                return grant.getValue().payload().name();
-            }
-        }
-        return null;
+  private static @Nullable String narrow(View view, List<SignedRecord> own) {
+    var scopes = own.stream().map(SignedRecord::scope).collect(Collectors.toSet());
+    for (var grant : view.grants().entrySet()) {
+      var subscriptions = view.subscriptions(grant.getKey());
+      if (grant.getValue().payload().isEdge() && scopes.stream().allMatch(subscriptions::covers)) {
+        return grant.getValue().payload().name();
+      }
     }
+    return null;
+  }
 
-    /**
-     * A signer that always throws, used while a journal is rebuilt without the authority's private
-     * key. It is never expected to be called, because entities sign records only after they have
-     * received a desired state.
-     */
-    private record FailingSigner(RecordPublicKey key) implements Signer {
-        @Override
-        public Bytes sign(Bytes bytes) {
-            throw new IllegalStateException(
-                    "unexpected attempt to sign a record while rebuilding the journal");
-        }
+  /**
+   * A signer that always throws, used while a journal is rebuilt without the authority's private
+   * key. It is never expected to be called, because entities sign records only after they have
+   * received a desired state.
+   */
+  private record FailingSigner(RecordPublicKey key) implements Signer {
+    @Override
+    public Bytes sign(Bytes bytes) {
+      throw new IllegalStateException(
+          "unexpected attempt to sign a record while rebuilding the journal");
     }
+  }
 }

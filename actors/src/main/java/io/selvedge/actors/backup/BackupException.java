@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
  * Thrown when a journal backup cannot be used. The message identifies the invalid part and the fix.
  */
 public final class BackupException extends IOException {
-    public BackupException(String message, @Nullable Throwable cause) {
-        super(message, cause);
-    }
+  public BackupException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+  }
 
-    public BackupException(String message) {
-        this(message, null);
-    }
+  public BackupException(String message) {
+    this(message, null);
+  }
 }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * @param clusterSet the text of the files about joined clusters, by file name
  */
 public record BackupHeader(
-        String fabric,
-        RecordPublicKey root,
-        RecordPublicKey authority,
-        Instant takenAt,
-        @Nullable PassphraseEncryptedSecret key,
-        SortedMap<String, String> clusterSet) {
+    String fabric,
+    RecordPublicKey root,
+    RecordPublicKey authority,
+    Instant takenAt,
+    @Nullable PassphraseEncryptedSecret key,
+    SortedMap<String, String> clusterSet) {
 
-    public BackupHeader {
-        clusterSet = Immutable.sortedMap(clusterSet);
-    }
+  public BackupHeader {
+    clusterSet = Immutable.sortedMap(clusterSet);
+  }
 }

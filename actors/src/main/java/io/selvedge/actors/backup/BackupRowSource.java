@@ -8,6 +8,6 @@ import org.jspecify.annotations.Nullable;
 /** A single-use source of journal rows, in the order in which they must be written. */
 @FunctionalInterface
 public interface BackupRowSource {
-    /** Returns the next row, or null if there are no more rows. */
-    @Nullable BackupRow next() throws IOException;
+  /** Returns the next row, or null if there are no more rows. */
+  @Nullable BackupRow next() throws IOException;
 }

@@ -15,57 +15,57 @@ import java.util.HexFormat;
  * {@link #finish} has been called.
  */
 public final class BackupWriter {
-    static final String FORMAT = "selvedgeAuthorityBackup";
-    static final int VERSION = 2;
+  static final String FORMAT = "selvedgeAuthorityBackup";
+  static final int VERSION = 2;
 
-    private final OutputStream out;
-    private final MessageDigest digest = Digests.sha256();
-    private long rows;
+  private final OutputStream out;
+  private final MessageDigest digest = Digests.sha256();
+  private long rows;
 
-    /** Starts a backup by writing its header. This writer never closes the stream. */
-    public BackupWriter(OutputStream out, BackupHeader header) throws IOException {
-        this.out = out;
-        var line = BackupRowCodec.JSON.createObjectNode();
-        line.put(FORMAT, VERSION);
-        line.put("fabric", header.fabric());
-        line.put("root", header.root().hex());
-        line.put("authority", header.authority().hex());
-        line.put("takenAt", header.takenAt().toString());
-        var key = header.key();
-        if (key != null) {
-            line.putObject("key")
-                    .put("kdf", "scrypt")
-                    .put("cost", key.cost())
-                    .put("salt", key.salt().hex())
-                    .put("cipher", "AES-256-GCM")
-                    .put("nonce", key.nonce().hex())
-                    .put("sealed", key.sealed().hex());
-        }
-        if (!header.clusterSet().isEmpty()) {
-            header.clusterSet().forEach(line.putObject("clusterSet")::put);
-        }
-        write(line);
+  /** Starts a backup by writing its header. This writer never closes the stream. */
+  public BackupWriter(OutputStream out, BackupHeader header) throws IOException {
+    this.out = out;
+    var line = BackupRowCodec.JSON.createObjectNode();
+    line.put(FORMAT, VERSION);
+    line.put("fabric", header.fabric());
+    line.put("root", header.root().hex());
+    line.put("authority", header.authority().hex());
+    line.put("takenAt", header.takenAt().toString());
+    var key = header.key();
+    if (key != null) {
+      line.putObject("key")
+          .put("kdf", "scrypt")
+          .put("cost", key.cost())
+          .put("salt", key.salt().hex())
+          .put("cipher", "AES-256-GCM")
+          .put("nonce", key.nonce().hex())
+          .put("sealed", key.sealed().hex());
     }
-
-    public void write(BackupRow row) throws IOException {
-        write(BackupRowCodec.write(row));
-        rows++;
+    if (!header.clusterSet().isEmpty()) {
+      header.clusterSet().forEach(line.putObject("clusterSet")::put);
     }
+    write(line);
+  }
 
-    /** Completes the backup by writing the row count and the checksum, and flushes the stream. */
-    public void finish() throws IOException {
-        var last = BackupRowCodec.JSON.createObjectNode();
-        last.put("rows", rows);
-        last.put("sha256", HexFormat.of().formatHex(digest.digest()));
-        write(last);
-        out.flush();
-    }
+  public void write(BackupRow row) throws IOException {
+    write(BackupRowCodec.write(row));
+    rows++;
+  }
 
-    private void write(JsonNode line) throws IOException {
-        byte[] bytes = BackupRowCodec.JSON.writeValueAsBytes(line);
-        out.write(bytes);
-        out.write('\n');
-        digest.update(bytes);
-        digest.update((byte) '\n');
-    }
+  /** Completes the backup by writing the row count and the checksum, and flushes the stream. */
+  public void finish() throws IOException {
+    var last = BackupRowCodec.JSON.createObjectNode();
+    last.put("rows", rows);
+    last.put("sha256", HexFormat.of().formatHex(digest.digest()));
+    write(last);
+    out.flush();
+  }
+
+  private void write(JsonNode line) throws IOException {
+    byte[] bytes = BackupRowCodec.JSON.writeValueAsBytes(line);
+    out.write(bytes);
+    out.write('\n');
+    digest.update(bytes);
+    digest.update((byte) '\n');
+  }
 }

@@ -14,14 +14,14 @@ import java.util.concurrent.CompletionStage;
  * Implementations are thread-safe and do not block.
  */
 public interface EntityClient {
-    /**
-     * Sends a command to an entity.
-     *
-     * @return a stage that completes when the entity has persisted the resulting events; if the
-     *     stage fails, the outcome is unknown and the command can safely be sent again
-     */
-    CompletionStage<CommandReply> send(CommandEnvelope envelope);
+  /**
+   * Sends a command to an entity.
+   *
+   * @return a stage that completes when the entity has persisted the resulting events; if the stage
+   *     fails, the outcome is unknown and the command can safely be sent again
+   */
+  CompletionStage<CommandReply> send(CommandEnvelope envelope);
 
-    /** Sends a read-only query to an entity. */
-    <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query);
+  /** Sends a read-only query to an entity. */
+  <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query);
 }

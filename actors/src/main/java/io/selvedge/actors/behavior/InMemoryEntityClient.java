@@ -20,50 +20,49 @@ import java.util.function.Consumer;
  * journal failures. Not thread-safe.
  */
 public final class InMemoryEntityClient implements EntityClient {
-    private static final Faults FAILING = new Faults(1, 0, 0);
+  private static final Faults FAILING = new Faults(1, 0, 0);
 
-    private final InMemoryAuthority authority;
-    private final Consumer<InMemoryAuthority> delivery;
-    private int failures;
+  private final InMemoryAuthority authority;
+  private final Consumer<InMemoryAuthority> delivery;
+  private int failures;
 
-    public InMemoryEntityClient(InMemoryAuthority authority) {
-        this(authority, InMemoryAuthority::settle);
+  public InMemoryEntityClient(InMemoryAuthority authority) {
+    this(authority, InMemoryAuthority::settle);
+  }
+
+  /** Creates entities that run {@code delivery} after each command to deliver the messages. */
+  public InMemoryEntityClient(InMemoryAuthority authority, Consumer<InMemoryAuthority> delivery) {
+    this.authority = authority;
+    this.delivery = delivery;
+  }
+
+  /**
+   * Makes the given number of subsequent commands fail after persisting only some of their events.
+   */
+  public void failNext(int times) {
+    failures = times;
+  }
+
+  @Override
+  public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
+    int before = authority.eventCount();
+    authority.send(envelope);
+    if (failures > 0) {
+      failures--;
+      authority.injectFaults(FAILING);
+      authority.deliver();
+      authority.injectFaults(Faults.NONE);
+      return CompletableFuture.failedFuture(new IOException("simulated journal failure"));
     }
+    delivery.accept(authority);
+    var problems = List.copyOf(authority.problems());
+    int eventCount = authority.eventCount() - before;
+    return CompletableFuture.completedFuture(
+        new CommandReply(eventCount, problems, List.of(), authority.receipt(envelope)));
+  }
 
-    /** Creates entities that run {@code delivery} after each command to deliver the messages. */
-    public InMemoryEntityClient(InMemoryAuthority authority, Consumer<InMemoryAuthority> delivery) {
-        this.authority = authority;
-        this.delivery = delivery;
-    }
-
-    /**
-     * Makes the given number of subsequent commands fail after persisting only some of their
-     * events.
-     */
-    public void failNext(int times) {
-        failures = times;
-    }
-
-    @Override
-    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
-        int before = authority.eventCount();
-        authority.send(envelope);
-        if (failures > 0) {
-            failures--;
-            authority.injectFaults(FAILING);
-            authority.deliver();
-            authority.injectFaults(Faults.NONE);
-            return CompletableFuture.failedFuture(new IOException("simulated journal failure"));
-        }
-        delivery.accept(authority);
-        var problems = List.copyOf(authority.problems());
-        int eventCount = authority.eventCount() - before;
-        return CompletableFuture.completedFuture(
-                new CommandReply(eventCount, problems, List.of(), authority.receipt(envelope)));
-    }
-
-    @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
-        return CompletableFuture.completedFuture(authority.query(entity, query));
-    }
+  @Override
+  public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+    return CompletableFuture.completedFuture(authority.query(entity, query));
+  }
 }

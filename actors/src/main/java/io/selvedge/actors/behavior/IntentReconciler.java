@@ -52,392 +52,381 @@ import java.util.random.RandomGenerator;
  * concurrently. Methods block until the entities reply. Not thread-safe.
  */
 public final class IntentReconciler {
-    /** The maximum number of commands that are sent to entities concurrently. */
-    private static final int MAX_IN_FLIGHT = 64;
+  /** The maximum number of commands that are sent to entities concurrently. */
+  private static final int MAX_IN_FLIGHT = 64;
 
-    private static final int MAX_PASSES = 10;
+  private static final int MAX_PASSES = 10;
 
-    /**
-     * The number of removed Services that are pruned together, because the directory is read again.
-     */
-    private static final int PRUNE_BATCH = 32;
+  /**
+   * The number of removed Services that are pruned together, because the directory is read again.
+   */
+  private static final int PRUNE_BATCH = 32;
 
-    private final EntityClient entities;
-    private final EntityId cluster;
-    private final RandomGenerator random;
-    private final AckedCommandCache acked = new AckedCommandCache();
-    private final IntentCommandRouterCache cache = new IntentCommandRouterCache();
-    private final PolicyReconciler policies;
-    private FabricInventorySnapshot known = FabricInventorySnapshot.EMPTY;
+  private final EntityClient entities;
+  private final EntityId cluster;
+  private final RandomGenerator random;
+  private final AckedCommandCache acked = new AckedCommandCache();
+  private final IntentCommandRouterCache cache = new IntentCommandRouterCache();
+  private final PolicyReconciler policies;
+  private FabricInventorySnapshot known = FabricInventorySnapshot.EMPTY;
 
-    public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
-        this.entities = entities;
-        this.cluster = new EntityId(EntityKind.FABRIC, cluster);
-        this.random = random;
-        this.policies = new PolicyReconciler(entities);
+  public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
+    this.entities = entities;
+    this.cluster = new EntityId(EntityKind.FABRIC, cluster);
+    this.random = random;
+    this.policies = new PolicyReconciler(entities);
+  }
+
+  /**
+   * The desired state of the fabric: the intent, with the registered and revoked keys of its nodes.
+   *
+   * @param keys the registered keys of each node, by node name
+   * @param revoked the names of the nodes that are removed because their keys were revoked
+   * @param localRoutes the prefixes that this host already has routes to; used only when the fabric
+   *     is created
+   */
+  public record DesiredState(
+      Intent intent,
+      SortedMap<String, NodeKeys> keys,
+      SortedSet<String> revoked,
+      SortedSet<Cidr> localRoutes) {
+    public DesiredState {
+      keys = PersistentSortedMap.copyOf(keys);
+      revoked = PersistentSortedSet.copyOf(revoked);
+      localRoutes = Immutable.sortedSet(localRoutes);
     }
 
-    /**
-     * The desired state of the fabric: the intent, with the registered and revoked keys of its
-     * nodes.
-     *
-     * @param keys the registered keys of each node, by node name
-     * @param revoked the names of the nodes that are removed because their keys were revoked
-     * @param localRoutes the prefixes that this host already has routes to; used only when the
-     *     fabric is created
-     */
-    public record DesiredState(
-            Intent intent,
-            SortedMap<String, NodeKeys> keys,
-            SortedSet<String> revoked,
-            SortedSet<Cidr> localRoutes) {
-        public DesiredState {
-            keys = PersistentSortedMap.copyOf(keys);
-            revoked = PersistentSortedSet.copyOf(revoked);
-            localRoutes = Immutable.sortedSet(localRoutes);
-        }
-
-        /** Creates a desired state in which no node's keys are revoked. */
-        public DesiredState(
-                Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<Cidr> localRoutes) {
-            this(intent, keys, new TreeSet<>(), localRoutes);
-        }
+    /** Creates a desired state in which no node's keys are revoked. */
+    public DesiredState(
+        Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<Cidr> localRoutes) {
+      this(intent, keys, new TreeSet<>(), localRoutes);
     }
+  }
 
-    /**
-     * Thrown when an entity does not reply or replies with a failure. The operation can safely be
-     * retried.
-     */
-    public static final class NoReplyException extends Exception {
-        NoReplyException(Throwable cause) {
-            super(String.valueOf(cause.getMessage()), cause);
-        }
+  /**
+   * Thrown when an entity does not reply or replies with a failure. The operation can safely be
+   * retried.
+   */
+  public static final class NoReplyException extends Exception {
+    NoReplyException(Throwable cause) {
+      super(String.valueOf(cause.getMessage()), cause);
     }
+  }
 
-    /**
-     * Lets the entities recover records that they published earlier but that are missing from the
-     * journal, for example after a restore from a backup. Call this method before applying a
-     * desired state. Otherwise an entity could sign a new record with a version number that it has
-     * already used.
-     */
-    public void recoverRecords(Collection<SignedRecord> records)
-            throws NoReplyException, InterruptedException {
-        int eventCount = 1;
-        for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
-            eventCount =
-                    sendAll(
-                            IntentCommandRouter.recoveryCommands(slotOwners(records), records),
-                            new TreeSet<>(),
-                            (_, _) -> {});
-            if (eventCount > 0) {
-                forceResend();
-            }
-        }
+  /**
+   * Lets the entities recover records that they published earlier but that are missing from the
+   * journal, for example after a restore from a backup. Call this method before applying a desired
+   * state. Otherwise an entity could sign a new record with a version number that it has already
+   * used.
+   */
+  public void recoverRecords(Collection<SignedRecord> records)
+      throws NoReplyException, InterruptedException {
+    int eventCount = 1;
+    for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
+      eventCount =
+          sendAll(
+              IntentCommandRouter.recoveryCommands(slotOwners(records), records),
+              new TreeSet<>(),
+              (_, _) -> {});
+      if (eventCount > 0) {
+        forceResend();
+      }
     }
+  }
 
-    /**
-     * Makes the next reconciliation resend all commands, including acknowledged commands. Call this
-     * method some time after a command has timed out. That command may still arrive late and
-     * overwrite newer desired state, which resending restores.
-     */
-    public void forceResend() {
-        policies.forgetWritten();
-        acked.clear();
-    }
+  /**
+   * Makes the next reconciliation resend all commands, including acknowledged commands. Call this
+   * method some time after a command has timed out. That command may still arrive late and
+   * overwrite newer desired state, which resending restores.
+   */
+  public void forceResend() {
+    policies.forgetWritten();
+    acked.clear();
+  }
 
-    /**
-     * Applies the desired state as far as possible, and returns a message for each remaining
-     * problem.
-     */
-    public SortedSet<Problem> reconcile(DesiredState desired)
-            throws NoReplyException, InterruptedException {
-        var router =
-                new IntentCommandRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
-        var problems = new TreeSet<Problem>();
-        int passes = 0;
-        int eventCount;
-        FabricInventorySnapshot before;
-        do {
-            problems.clear();
-            before = directory(router);
-            eventCount = pass(router, before, desired.localRoutes(), problems);
-        } while ((eventCount > 0 || !directory(router).sameVersionAs(before))
-                && ++passes < MAX_PASSES);
-        problems.addAll(acked.problems());
-        // Only a pass without events has routed the whole intent at the version of that directory.
-        if (eventCount == 0 && router.isCurrentIn(before)) {
-            var removed = acked.takeRemovedServices(PRUNE_BATCH);
-            for (var part :
-                    MessageChunks.of(
-                            removed,
-                            each -> MessageChunks.size(each.id()),
-                            MessageChunks.MAX_BYTES)) {
-                await(
-                        entities.send(
-                                new CommandEnvelope(
-                                        cluster,
-                                        new FabricCommand.PruneRemovedServices(
-                                                before.intentVersion(), new TreeSet<>(part)))));
-            }
-        }
-        return problems;
+  /**
+   * Applies the desired state as far as possible, and returns a message for each remaining problem.
+   */
+  public SortedSet<Problem> reconcile(DesiredState desired)
+      throws NoReplyException, InterruptedException {
+    var router =
+        new IntentCommandRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
+    var problems = new TreeSet<Problem>();
+    int passes = 0;
+    int eventCount;
+    FabricInventorySnapshot before;
+    do {
+      problems.clear();
+      before = directory(router);
+      eventCount = pass(router, before, desired.localRoutes(), problems);
+    } while ((eventCount > 0 || !directory(router).sameVersionAs(before)) && ++passes < MAX_PASSES);
+    problems.addAll(acked.problems());
+    // Only a pass without events has routed the whole intent at the version of that directory.
+    if (eventCount == 0 && router.isCurrentIn(before)) {
+      var removed = acked.takeRemovedServices(PRUNE_BATCH);
+      for (var part :
+          MessageChunks.of(
+              removed, each -> MessageChunks.size(each.id()), MessageChunks.MAX_BYTES)) {
+        await(
+            entities.send(
+                new CommandEnvelope(
+                    cluster,
+                    new FabricCommand.PruneRemovedServices(
+                        before.intentVersion(), new TreeSet<>(part)))));
+      }
     }
+    return problems;
+  }
 
-    /**
-     * Publishes the records for the network policies of a desired state. Call this method after
-     * {@link #reconcile}, so that the nodes have their grants.
-     *
-     * @param outdated whether another cloud node may know a newer desired state, because this
-     *     node's source is unreadable. Only missing records are then published.
-     */
-    public PolicyReconciler.Result reconcilePolicies(
-            DesiredState desired, boolean outdated, Instant now)
-            throws NoReplyException, InterruptedException {
-        return reconcilePolicies(desired, outdated, Set.of(), now);
-    }
+  /**
+   * Publishes the records for the network policies of a desired state. Call this method after
+   * {@link #reconcile}, so that the nodes have their grants.
+   *
+   * @param outdated whether another cloud node may know a newer desired state, because this node's
+   *     source is unreadable. Only missing records are then published.
+   */
+  public PolicyReconciler.Result reconcilePolicies(
+      DesiredState desired, boolean outdated, Instant now)
+      throws NoReplyException, InterruptedException {
+    return reconcilePolicies(desired, outdated, Set.of(), now);
+  }
 
-    /**
-     * Publishes the records for network policies while changes in the source may await
-     * confirmation. A published policy then changes only if its change needs no confirmation.
-     *
-     * @param unconfirmed the titles of the objects of any kind whose change awaits confirmation
-     */
-    public PolicyReconciler.Result reconcilePolicies(
-            DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
-            throws NoReplyException, InterruptedException {
-        return policies.reconcile(desired, directory(), outdated, unconfirmed, now);
-    }
+  /**
+   * Publishes the records for network policies while changes in the source may await confirmation.
+   * A published policy then changes only if its change needs no confirmation.
+   *
+   * @param unconfirmed the titles of the objects of any kind whose change awaits confirmation
+   */
+  public PolicyReconciler.Result reconcilePolicies(
+      DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
+      throws NoReplyException, InterruptedException {
+    return policies.reconcile(desired, directory(), outdated, unconfirmed, now);
+  }
 
-    /** Returns the current records that {@link #reconcilePolicies} has published. */
-    public List<SignedRecord> publishedPolicies() throws NoReplyException, InterruptedException {
-        var entityIds = new TreeSet<>(List.of(PolicyEntityIds.SNAPSHOT));
-        for (var member : directory().members().values()) {
-            entityIds.add(PolicyEntityIds.podsOf(new Subject(cluster.id(), member.uid())));
-        }
-        return published(entities, entityIds);
+  /** Returns the current records that {@link #reconcilePolicies} has published. */
+  public List<SignedRecord> publishedPolicies() throws NoReplyException, InterruptedException {
+    var entityIds = new TreeSet<>(List.of(PolicyEntityIds.SNAPSHOT));
+    for (var member : directory().members().values()) {
+      entityIds.add(PolicyEntityIds.podsOf(new Subject(cluster.id(), member.uid())));
     }
+    return published(entities, entityIds);
+  }
 
-    /** Returns the current published records of all entities, except for network policies. */
-    public List<SignedRecord> published() throws NoReplyException, InterruptedException {
-        var entityIds = new TreeSet<>(List.of(cluster));
-        var directory = directory();
-        entityIds.addAll(directory.resources().values());
-        for (var member : directory.members().values()) {
-            var node = new Subject(directory.cluster(), member.uid());
-            entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
-        }
-        return published(entities, entityIds);
+  /** Returns the current published records of all entities, except for network policies. */
+  public List<SignedRecord> published() throws NoReplyException, InterruptedException {
+    var entityIds = new TreeSet<>(List.of(cluster));
+    var directory = directory();
+    entityIds.addAll(directory.resources().values());
+    for (var member : directory.members().values()) {
+      var node = new Subject(directory.cluster(), member.uid());
+      entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
     }
+    return published(entities, entityIds);
+  }
 
-    /** Returns the published records of the membership entities whose IDs match the filter. */
-    public List<SignedRecord> publishedMemberships(Predicate<String> filter)
-            throws NoReplyException, InterruptedException {
-        return published(
-                entities,
-                directory().resourcesOf(EntityKind.MEMBERSHIP).stream()
-                        .filter(entity -> filter.test(entity.id()))
-                        .toList());
-    }
+  /** Returns the published records of the membership entities whose IDs match the filter. */
+  public List<SignedRecord> publishedMemberships(Predicate<String> filter)
+      throws NoReplyException, InterruptedException {
+    return published(
+        entities,
+        directory().resourcesOf(EntityKind.MEMBERSHIP).stream()
+            .filter(entity -> filter.test(entity.id()))
+            .toList());
+  }
 
-    static List<SignedRecord> published(EntityClient entities, Collection<EntityId> entityIds)
-            throws NoReplyException, InterruptedException {
-        var published = new ArrayList<SignedRecord>();
-        for (var entity : entityIds) {
-            int size;
-            int read = 0;
-            do {
-                var page = await(entities.ask(entity, new PublishedRecords.PageQuery(read)));
-                published.addAll(page.records());
-                read += page.records().size();
-                size = page.size();
-            } while (read < size);
-        }
-        return published;
+  static List<SignedRecord> published(EntityClient entities, Collection<EntityId> entityIds)
+      throws NoReplyException, InterruptedException {
+    var published = new ArrayList<SignedRecord>();
+    for (var entity : entityIds) {
+      int size;
+      int read = 0;
+      do {
+        var page = await(entities.ask(entity, new PublishedRecords.PageQuery(read)));
+        published.addAll(page.records());
+        read += page.records().size();
+        size = page.size();
+      } while (read < size);
     }
+    return published;
+  }
 
-    private int pass(
-            IntentCommandRouter router,
-            FabricInventorySnapshot directory,
-            SortedSet<Cidr> localRoutes,
-            SortedSet<Problem> problems)
-            throws NoReplyException, InterruptedException {
-        acked.resume(directory.intentVersion());
-        var randomBytes = new byte[32];
-        random.nextBytes(randomBytes);
-        var fabricRoutes = router.fabricCommands(directory, localRoutes, Bytes.of(randomBytes));
-        problems.addAll(fabricRoutes.problems());
-        int changes = 0;
-        for (var change : fabricRoutes.outgoing()) {
-            if (sendAll(List.of(change), problems, (_, _) -> {}) == 0) {
-                // No event was persisted, so the change was either rejected or already applied. The
-                // next read of the node directory shows which.
-                break;
-            }
-            changes++;
-        }
-        acked.advance(changes);
-        if (changes > 0) {
-            return changes;
-        }
-        var routes = router.route(directory, acked);
-        problems.addAll(routes.problems());
-        return sendAll(routes.outgoing(), problems, acked::onReply);
+  private int pass(
+      IntentCommandRouter router,
+      FabricInventorySnapshot directory,
+      SortedSet<Cidr> localRoutes,
+      SortedSet<Problem> problems)
+      throws NoReplyException, InterruptedException {
+    acked.resume(directory.intentVersion());
+    var randomBytes = new byte[32];
+    random.nextBytes(randomBytes);
+    var fabricRoutes = router.fabricCommands(directory, localRoutes, Bytes.of(randomBytes));
+    problems.addAll(fabricRoutes.problems());
+    int changes = 0;
+    for (var change : fabricRoutes.outgoing()) {
+      if (sendAll(List.of(change), problems, (_, _) -> {}) == 0) {
+        // No event was persisted, so the change was either rejected or already applied. The
+        // next read of the node directory shows which.
+        break;
+      }
+      changes++;
     }
+    acked.advance(changes);
+    if (changes > 0) {
+      return changes;
+    }
+    var routes = router.route(directory, acked);
+    problems.addAll(routes.problems());
+    return sendAll(routes.outgoing(), problems, acked::onReply);
+  }
 
-    /**
-     * Returns the current directory. If the router's intent is the only change since the last read,
-     * the changed names are known, and the rest is not read again. It does not matter which cloud
-     * node has sent that intent to the Fabric entity.
-     */
-    private FabricInventorySnapshot directory(IntentCommandRouter router)
-            throws NoReplyException, InterruptedException {
-        var current = page(FabricInventorySnapshot.PageQuery.VERSION);
-        if (current.directlyFollows(known) && router.isCurrentIn(current)) {
-            acked.follow(known.intentVersion(), current.intentVersion());
-            var commands = router.fabricCommands(known, new TreeSet<>(), Bytes.EMPTY).outgoing();
-            if (commands.size() == 1
-                    && commands.getFirst().command() instanceof FabricCommand.ApplyIntent change) {
-                readChanges(change, current);
-            }
-        }
-        return known.sameVersionAs(current) ? known : directory();
+  /**
+   * Returns the current directory. If the router's intent is the only change since the last read,
+   * the changed names are known, and the rest is not read again. It does not matter which cloud
+   * node has sent that intent to the Fabric entity.
+   */
+  private FabricInventorySnapshot directory(IntentCommandRouter router)
+      throws NoReplyException, InterruptedException {
+    var current = page(FabricInventorySnapshot.PageQuery.VERSION);
+    if (current.directlyFollows(known) && router.isCurrentIn(current)) {
+      acked.follow(known.intentVersion(), current.intentVersion());
+      var commands = router.fabricCommands(known, new TreeSet<>(), Bytes.EMPTY).outgoing();
+      if (commands.size() == 1
+          && commands.getFirst().command() instanceof FabricCommand.ApplyIntent change) {
+        readChanges(change, current);
+      }
     }
+    return known.sameVersionAs(current) ? known : directory();
+  }
 
-    /** Applies a change to the cached directory, unless the entity's directory differs further. */
-    private void readChanges(FabricCommand.ApplyIntent change, FabricInventorySnapshot current)
-            throws NoReplyException, InterruptedException {
-        if (change.resources().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
-            return; // The digest does not cover them, so another sender may have named others.
-        }
-        var next = known.advancedTo(current, change.resources());
-        var unread = new TreeSet<>(change.addedNodes().keySet());
-        unread.addAll(change.removedNodes());
-        while (!unread.isEmpty()) {
-            var page = page(FabricInventorySnapshot.PageQuery.startingAt(unread.first()));
-            if (!page.sameVersionAs(current) || !page.members().containsKey(unread.first())) {
-                return;
-            }
-            next = next.with(page);
-            unread.headSet(page.members().lastKey(), true).clear();
-        }
-        if (next.isComplete()) {
-            known = next;
-        }
+  /** Applies a change to the cached directory, unless the entity's directory differs further. */
+  private void readChanges(FabricCommand.ApplyIntent change, FabricInventorySnapshot current)
+      throws NoReplyException, InterruptedException {
+    if (change.resources().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
+      return; // The digest does not cover them, so another sender may have named others.
     }
+    var next = known.advancedTo(current, change.resources());
+    var unread = new TreeSet<>(change.addedNodes().keySet());
+    unread.addAll(change.removedNodes());
+    while (!unread.isEmpty()) {
+      var page = page(FabricInventorySnapshot.PageQuery.startingAt(unread.first()));
+      if (!page.sameVersionAs(current) || !page.members().containsKey(unread.first())) {
+        return;
+      }
+      next = next.with(page);
+      unread.headSet(page.members().lastKey(), true).clear();
+    }
+    if (next.isComplete()) {
+      known = next;
+    }
+  }
 
-    /**
-     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If its
-     * version has not changed, returns the cached copy instead.
-     */
-    private FabricInventorySnapshot directory() throws NoReplyException, InterruptedException {
-        if (known.sameVersionAs(page(FabricInventorySnapshot.PageQuery.VERSION))) {
-            return known;
-        }
-        var read = page(FabricInventorySnapshot.PageQuery.FIRST);
-        while (!read.isComplete()) {
-            var page = page(read.next());
-            read =
-                    page.sameVersionAs(read)
-                            ? read.with(page)
-                            : page(FabricInventorySnapshot.PageQuery.FIRST);
-        }
-        known = read;
-        return read;
+  /**
+   * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If its version
+   * has not changed, returns the cached copy instead.
+   */
+  private FabricInventorySnapshot directory() throws NoReplyException, InterruptedException {
+    if (known.sameVersionAs(page(FabricInventorySnapshot.PageQuery.VERSION))) {
+      return known;
     }
+    var read = page(FabricInventorySnapshot.PageQuery.FIRST);
+    while (!read.isComplete()) {
+      var page = page(read.next());
+      read =
+          page.sameVersionAs(read)
+              ? read.with(page)
+              : page(FabricInventorySnapshot.PageQuery.FIRST);
+    }
+    known = read;
+    return read;
+  }
 
-    private FabricInventorySnapshot page(FabricInventorySnapshot.PageQuery query)
-            throws NoReplyException, InterruptedException {
-        return await(entities.ask(cluster, query));
-    }
+  private FabricInventorySnapshot page(FabricInventorySnapshot.PageQuery query)
+      throws NoReplyException, InterruptedException {
+    return await(entities.ask(cluster, query));
+  }
 
-    /**
-     * Returns the mapping from the given records to the entities that published them. For key
-     * revocations, this queries the Fabric entity for the node that owned each revoked key.
-     */
-    private RecordOwnerResolver slotOwners(Collection<SignedRecord> records)
-            throws NoReplyException, InterruptedException {
-        var revoked =
-                records.stream()
-                        .flatMap(record -> RecordOwnerResolver.revoked(record.slot()).stream());
-        var holders = new TreeMap<RecordPublicKey, String>();
-        for (var keys :
-                MessageChunks.of(
-                        revoked.toList(),
-                        key -> MessageChunks.size(key.hex()),
-                        MessageChunks.MAX_BYTES)) {
-            holders.putAll(
-                    await(entities.ask(cluster, new KeyOwnerIndex.OwnerQuery(new TreeSet<>(keys))))
-                            .uids());
-        }
-        return new RecordOwnerResolver(
-                cluster.id(),
-                key ->
-                        Optional.ofNullable(holders.get(key))
-                                .map(uid -> new Subject(cluster.id(), uid)));
+  /**
+   * Returns the mapping from the given records to the entities that published them. For key
+   * revocations, this queries the Fabric entity for the node that owned each revoked key.
+   */
+  private RecordOwnerResolver slotOwners(Collection<SignedRecord> records)
+      throws NoReplyException, InterruptedException {
+    var revoked =
+        records.stream().flatMap(record -> RecordOwnerResolver.revoked(record.slot()).stream());
+    var holders = new TreeMap<RecordPublicKey, String>();
+    for (var keys :
+        MessageChunks.of(
+            revoked.toList(), key -> MessageChunks.size(key.hex()), MessageChunks.MAX_BYTES)) {
+      holders.putAll(
+          await(entities.ask(cluster, new KeyOwnerIndex.OwnerQuery(new TreeSet<>(keys)))).uids());
     }
+    return new RecordOwnerResolver(
+        cluster.id(),
+        key -> Optional.ofNullable(holders.get(key)).map(uid -> new Subject(cluster.id(), uid)));
+  }
 
-    /**
-     * Sends all commands and returns the number of events that they persisted.
-     *
-     * @param onReply receives each command and the problems that it caused
-     */
-    private int sendAll(
-            List<CommandEnvelope> outgoing,
-            SortedSet<Problem> problems,
-            BiConsumer<CommandEnvelope, List<Problem>> onReply)
-            throws NoReplyException, InterruptedException {
-        int eventCount = 0;
-        for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {
-            var answers = part.stream().map(this::send).toList();
-            for (int i = 0; i < part.size(); i++) {
-                var outcome = await(answers.get(i));
-                eventCount += outcome.decided();
-                problems.addAll(outcome.problems());
-                onReply.accept(part.get(i), outcome.problems());
-            }
-        }
-        return eventCount;
+  /**
+   * Sends all commands and returns the number of events that they persisted.
+   *
+   * @param onReply receives each command and the problems that it caused
+   */
+  private int sendAll(
+      List<CommandEnvelope> outgoing,
+      SortedSet<Problem> problems,
+      BiConsumer<CommandEnvelope, List<Problem>> onReply)
+      throws NoReplyException, InterruptedException {
+    int eventCount = 0;
+    for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {
+      var answers = part.stream().map(this::send).toList();
+      for (int i = 0; i < part.size(); i++) {
+        var outcome = await(answers.get(i));
+        eventCount += outcome.decided();
+        problems.addAll(outcome.problems());
+        onReply.accept(part.get(i), outcome.problems());
+      }
     }
+    return eventCount;
+  }
 
-    /**
-     * Sends a command to an entity. If the command makes a node request addresses and keys, also
-     * forwards that request to the Fabric entity. The returned outcome therefore includes the error
-     * if the request is rejected.
-     */
-    private CompletionStage<CommandReply> send(CommandEnvelope envelope) {
-        return entities.send(envelope)
-                .thenCompose(own ->
-                        own.outgoing().isEmpty()
-                                ? CompletableFuture.completedFuture(own)
-                                : entities.send(own.outgoing().getFirst()).thenApply(own::and));
-    }
+  /**
+   * Sends a command to an entity. If the command makes a node request addresses and keys, also
+   * forwards that request to the Fabric entity. The returned outcome therefore includes the error
+   * if the request is rejected.
+   */
+  private CompletionStage<CommandReply> send(CommandEnvelope envelope) {
+    return entities
+        .send(envelope)
+        .thenCompose(own ->
+            own.outgoing().isEmpty()
+                ? CompletableFuture.completedFuture(own)
+                : entities.send(own.outgoing().getFirst()).thenApply(own::and));
+  }
 
-    static <T> T await(CompletionStage<T> reply) throws NoReplyException, InterruptedException {
-        try {
-            CompletableFuture<T> future = reply.toCompletableFuture();
-            return future.get();
-        } catch (ExecutionException failed) {
-            throw new NoReplyException(failed.getCause() == null ? failed : failed.getCause());
-        }
+  static <T> T await(CompletionStage<T> reply) throws NoReplyException, InterruptedException {
+    try {
+      CompletableFuture<T> future = reply.toCompletableFuture();
+      return future.get();
+    } catch (ExecutionException failed) {
+      throw new NoReplyException(failed.getCause() == null ? failed : failed.getCause());
     }
+  }
 
-    /**
-     * Returns the new edges that do not fit into a fabric of {@code maxNodes} nodes. A node that is
-     * already in the fabric always stays, and a cloud node is always admitted.
-     */
-    public List<String> edgesBeyond(int maxNodes, Intent intent)
-            throws NoReplyException, InterruptedException {
-        int excess = intent.nodes().size() - maxNodes;
-        if (excess <= 0) {
-            return List.of();
-        }
-        var members = directory().members();
-        return intent.nodes().values().stream()
-                .filter(node ->
-                        node.roles().contains(Role.EDGE) && !members.containsKey(node.name()))
-                .map(Intent.NodeIntent::name)
-                .sorted(Comparator.reverseOrder())
-                .limit(excess)
-                .toList();
+  /**
+   * Returns the new edges that do not fit into a fabric of {@code maxNodes} nodes. A node that is
+   * already in the fabric always stays, and a cloud node is always admitted.
+   */
+  public List<String> edgesBeyond(int maxNodes, Intent intent)
+      throws NoReplyException, InterruptedException {
+    int excess = intent.nodes().size() - maxNodes;
+    if (excess <= 0) {
+      return List.of();
     }
+    var members = directory().members();
+    return intent.nodes().values().stream()
+        .filter(node -> node.roles().contains(Role.EDGE) && !members.containsKey(node.name()))
+        .map(Intent.NodeIntent::name)
+        .sorted(Comparator.reverseOrder())
+        .limit(excess)
+        .toList();
+  }
 }

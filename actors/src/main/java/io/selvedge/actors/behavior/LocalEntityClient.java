@@ -44,144 +44,143 @@ import java.util.function.Function;
  * after all commands that it triggers in other entities have completed.
  */
 public final class LocalEntityClient implements EntityClient, AutoCloseable {
-    /**
-     * The timeout for an entity's reply. Local messages are never lost, so the timeout only has to
-     * allow for an overloaded host.
-     */
-    private static final Duration ASK_TIMEOUT = Duration.ofMinutes(1);
+  /**
+   * The timeout for an entity's reply. Local messages are never lost, so the timeout only has to
+   * allow for an overloaded host.
+   */
+  private static final Duration ASK_TIMEOUT = Duration.ofMinutes(1);
 
-    private sealed interface Message {}
+  private sealed interface Message {}
 
-    /** Forwards a message to an entity, starting the entity's actor if necessary. */
-    private record Forward(EntityId to, EntityMessage message) implements Message {}
+  /** Forwards a message to an entity, starting the entity's actor if necessary. */
+  private record Forward(EntityId to, EntityMessage message) implements Message {}
 
-    /**
-     * Signals that an entity's actor has stopped because a journal write failed. The next message
-     * starts the actor again.
-     */
-    private record Stopped(EntityId entity) implements Message {}
+  /**
+   * Signals that an entity's actor has stopped because a journal write failed. The next message
+   * starts the actor again.
+   */
+  private record Stopped(EntityId entity) implements Message {}
 
-    private final ActorSystem<Message> system;
+  private final ActorSystem<Message> system;
 
-    public LocalEntityClient(Journal journal, EntityFactory factory) {
-        var settings =
-                journal.settings()
-                        .withFallback(JournalJacksonModule.settings())
-                        .withFallback(
-                                ConfigFactory.parseMap(
-                                        Map.of(
-                                                "akka.actor.provider",
-                                                "local",
-                                                "akka.loggers",
-                                                List.of("akka.event.slf4j.Slf4jLogger"),
-                                                "akka.stdout-loglevel",
-                                                "OFF",
-                                                "akka.loglevel",
-                                                "WARNING")))
-                        .withFallback(ConfigFactory.defaultReference())
-                        .resolve();
-        system = ActorSystem.create(Guardian.create(factory), "enrollment", settings);
+  public LocalEntityClient(Journal journal, EntityFactory factory) {
+    var settings =
+        journal
+            .settings()
+            .withFallback(JournalJacksonModule.settings())
+            .withFallback(
+                ConfigFactory.parseMap(
+                    Map.of(
+                        "akka.actor.provider",
+                        "local",
+                        "akka.loggers",
+                        List.of("akka.event.slf4j.Slf4jLogger"),
+                        "akka.stdout-loglevel",
+                        "OFF",
+                        "akka.loglevel",
+                        "WARNING")))
+            .withFallback(ConfigFactory.defaultReference())
+            .resolve();
+    system = ActorSystem.create(Guardian.create(factory), "enrollment", settings);
+  }
+
+  @Override
+  public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
+    return forward(envelope)
+        .thenCompose(first -> {
+          var sent = new HashSet<>(Set.of(envelope));
+          var pending = new ArrayDeque<>(first.outgoing().stream().filter(sent::add).toList());
+          return forwardAll(pending, sent, first);
+        });
+  }
+
+  @Override
+  public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+    return this.<QueryReply>forward(entity, replyTo -> new QueryRequest(query, replyTo))
+        .thenApply(reply -> query.result().cast(reply.result()));
+  }
+
+  /** Terminates the actor system and waits until all actors have stopped. */
+  @Override
+  public void close() {
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+  }
+
+  private CompletionStage<CommandReply> forwardAll(
+      Deque<CommandEnvelope> pending, Set<CommandEnvelope> sent, CommandReply soFar) {
+    var envelope = pending.poll();
+    if (envelope == null) {
+      return CompletableFuture.completedFuture(soFar);
+    }
+    return forward(envelope)
+        .thenCompose(outcome -> {
+          outcome.outgoing().stream().filter(sent::add).forEach(pending::add);
+          var problems = new LinkedHashSet<>(soFar.problems());
+          problems.addAll(outcome.problems());
+          return forwardAll(
+              pending,
+              sent,
+              new CommandReply(
+                  soFar.decided() + outcome.decided(),
+                  List.copyOf(problems),
+                  List.of(),
+                  soFar.receipt()));
+        });
+  }
+
+  private CompletionStage<CommandReply> forward(CommandEnvelope envelope) {
+    return forward(envelope.to(), replyTo -> new CommandRequest(envelope.command(), replyTo));
+  }
+
+  private <T> CompletionStage<T> forward(
+      EntityId to, Function<ActorRef<T>, EntityMessage> message) {
+    return AskPattern.ask(
+        system,
+        replyTo -> new Forward(to, message.apply(replyTo)),
+        ASK_TIMEOUT,
+        system.scheduler());
+  }
+
+  private static final class Guardian extends AbstractBehavior<Message> {
+    private final EntityFactory factory;
+    private final Map<EntityId, ActorRef<EntityMessage>> running = new HashMap<>();
+
+    private Guardian(ActorContext<Message> context, EntityFactory factory) {
+      super(context);
+      this.factory = factory;
+    }
+
+    static Behavior<Message> create(EntityFactory factory) {
+      return Behaviors.setup(context -> new Guardian(context, factory));
     }
 
     @Override
-    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
-        return forward(envelope)
-                .thenCompose(first -> {
-                    var sent = new HashSet<>(Set.of(envelope));
-                    var pending =
-                            new ArrayDeque<>(first.outgoing().stream().filter(sent::add).toList());
-                    return forwardAll(pending, sent, first);
-                });
+    public Receive<Message> createReceive() {
+      return newReceiveBuilder()
+          .onMessage(Forward.class, this::onForward)
+          .onMessage(Stopped.class, this::onStopped)
+          .build();
     }
 
-    @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
-        return this.<QueryReply>forward(entity, replyTo -> new QueryRequest(query, replyTo))
-                .thenApply(reply -> query.result().cast(reply.result()));
+    private Behavior<Message> onForward(Forward forward) {
+      running.computeIfAbsent(forward.to(), this::spawn).tell(forward.message());
+      return this;
     }
 
-    /** Terminates the actor system and waits until all actors have stopped. */
-    @Override
-    public void close() {
-        system.terminate();
-        system.getWhenTerminated().toCompletableFuture().join();
+    private Behavior<Message> onStopped(Stopped stopped) {
+      running.remove(stopped.entity());
+      return this;
     }
 
-    private CompletionStage<CommandReply> forwardAll(
-            Deque<CommandEnvelope> pending, Set<CommandEnvelope> sent, CommandReply soFar) {
-        var envelope = pending.poll();
-        if (envelope == null) {
-            return CompletableFuture.completedFuture(soFar);
-        }
-        return forward(envelope)
-                .thenCompose(outcome -> {
-                    outcome.outgoing().stream().filter(sent::add).forEach(pending::add);
-                    var problems = new LinkedHashSet<>(soFar.problems());
-                    problems.addAll(outcome.problems());
-                    return forwardAll(
-                            pending,
-                            sent,
-                            new CommandReply(
-                                    soFar.decided() + outcome.decided(),
-                                    List.copyOf(problems),
-                                    List.of(),
-                                    soFar.receipt()));
-                });
+    private ActorRef<EntityMessage> spawn(EntityId id) {
+      var entity =
+          getContext()
+              .spawn(
+                  EntityBehavior.create(id, factory.of(id), new Callbacks(_ -> {}, null)),
+                  URLEncoder.encode(id.toString(), StandardCharsets.UTF_8));
+      getContext().watchWith(entity, new Stopped(id));
+      return entity;
     }
-
-    private CompletionStage<CommandReply> forward(CommandEnvelope envelope) {
-        return forward(envelope.to(), replyTo -> new CommandRequest(envelope.command(), replyTo));
-    }
-
-    private <T> CompletionStage<T> forward(
-            EntityId to, Function<ActorRef<T>, EntityMessage> message) {
-        return AskPattern.ask(
-                system,
-                replyTo -> new Forward(to, message.apply(replyTo)),
-                ASK_TIMEOUT,
-                system.scheduler());
-    }
-
-    private static final class Guardian extends AbstractBehavior<Message> {
-        private final EntityFactory factory;
-        private final Map<EntityId, ActorRef<EntityMessage>> running = new HashMap<>();
-
-        private Guardian(ActorContext<Message> context, EntityFactory factory) {
-            super(context);
-            this.factory = factory;
-        }
-
-        static Behavior<Message> create(EntityFactory factory) {
-            return Behaviors.setup(context -> new Guardian(context, factory));
-        }
-
-        @Override
-        public Receive<Message> createReceive() {
-            return newReceiveBuilder()
-                    .onMessage(Forward.class, this::onForward)
-                    .onMessage(Stopped.class, this::onStopped)
-                    .build();
-        }
-
-        private Behavior<Message> onForward(Forward forward) {
-            running.computeIfAbsent(forward.to(), this::spawn).tell(forward.message());
-            return this;
-        }
-
-        private Behavior<Message> onStopped(Stopped stopped) {
-            running.remove(stopped.entity());
-            return this;
-        }
-
-        private ActorRef<EntityMessage> spawn(EntityId id) {
-            var entity =
-                    getContext()
-                            .spawn(
-                                    EntityBehavior.create(
-                                            id, factory.of(id), new Callbacks(_ -> {}, null)),
-                                    URLEncoder.encode(id.toString(), StandardCharsets.UTF_8));
-            getContext().watchWith(entity, new Stopped(id));
-            return entity;
-        }
-    }
+  }
 }

@@ -21,51 +21,47 @@ import io.selvedge.actors.node.NodeState;
  * snapshot.
  */
 final class SnapshotSchedule {
-    /** The number of events between two snapshots of a small state. */
-    static final int MIN_INTERVAL = 100;
+  /** The number of events between two snapshots of a small state. */
+  static final int MIN_INTERVAL = 100;
 
-    static final int RETAINED = 2;
-    private static final int MIN_FABRIC_INTERVAL = 1_000;
+  static final int RETAINED = 2;
+  private static final int MIN_FABRIC_INTERVAL = 1_000;
 
-    /** The number of names or peers in a state that are about as large as one event. */
-    private static final int ENTRIES_PER_EVENT = 8;
+  /** The number of names or peers in a state that are about as large as one event. */
+  private static final int ENTRIES_PER_EVENT = 8;
 
-    private SnapshotSchedule() {}
+  private SnapshotSchedule() {}
 
-    /** Returns the number of events between two snapshots of an entity with the given state. */
-    static int interval(Object state) {
-        return switch (state) {
-            case FabricState.Initialized fabric ->
-                    scaled(
-                            MIN_FABRIC_INTERVAL,
-                            fabric.members().size()
-                                    + fabric.resources().size() / ENTRIES_PER_EVENT);
-            case NodeState node ->
-                    scaled(
-                            MIN_INTERVAL,
-                            node.retained().peers().current().size() / ENTRIES_PER_EVENT);
-            default -> MIN_INTERVAL;
-        };
+  /** Returns the number of events between two snapshots of an entity with the given state. */
+  static int interval(Object state) {
+    return switch (state) {
+      case FabricState.Initialized fabric ->
+          scaled(
+              MIN_FABRIC_INTERVAL,
+              fabric.members().size() + fabric.resources().size() / ENTRIES_PER_EVENT);
+      case NodeState node ->
+          scaled(MIN_INTERVAL, node.retained().peers().current().size() / ENTRIES_PER_EVENT);
+      default -> MIN_INTERVAL;
+    };
+  }
+
+  private static int scaled(int minimum, int sizeInEvents) {
+    return minimum * Integer.highestOneBit(Math.max(1, sizeInEvents / minimum));
+  }
+
+  /**
+   * Starts to delete the snapshots that a new snapshot makes obsolete. If that fails, the call
+   * after the next snapshot deletes them.
+   */
+  static void deleteObsolete(ActorSystem<?> system, Object state, SnapshotMetadata latest) {
+    long upTo = latest.sequenceNr() - (long) RETAINED * interval(state);
+    if (upTo > 0) {
+      Persistence.get(system)
+          .snapshotStoreFor("", ConfigFactory.empty())
+          .tell(
+              new SnapshotProtocol.DeleteSnapshots(
+                  latest.persistenceId(), SnapshotSelectionCriteria.create(upTo, Long.MAX_VALUE)),
+              Adapter.toClassic(system.ignoreRef()));
     }
-
-    private static int scaled(int minimum, int sizeInEvents) {
-        return minimum * Integer.highestOneBit(Math.max(1, sizeInEvents / minimum));
-    }
-
-    /**
-     * Starts to delete the snapshots that a new snapshot makes obsolete. If that fails, the call
-     * after the next snapshot deletes them.
-     */
-    static void deleteObsolete(ActorSystem<?> system, Object state, SnapshotMetadata latest) {
-        long upTo = latest.sequenceNr() - (long) RETAINED * interval(state);
-        if (upTo > 0) {
-            Persistence.get(system)
-                    .snapshotStoreFor("", ConfigFactory.empty())
-                    .tell(
-                            new SnapshotProtocol.DeleteSnapshots(
-                                    latest.persistenceId(),
-                                    SnapshotSelectionCriteria.create(upTo, Long.MAX_VALUE)),
-                            Adapter.toClassic(system.ignoreRef()));
-        }
-    }
+  }
 }

@@ -18,52 +18,52 @@ import java.util.List;
 
 /** A command for the Node entity, which manages one node's grant and journals its reports. */
 public sealed interface NodeCommand extends EntityCommand {
-    @Override
-    default EntityKind kind() {
-        return EntityKind.NODE;
+  @Override
+  default EntityKind kind() {
+    return EntityKind.NODE;
+  }
+
+  /** Sets the desired state of the node. */
+  record SetDesiredState(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
+
+  /** Removes the node from the fabric. */
+  record Remove(IntentVersion intentVersion, RemovalReason reason) implements NodeCommand {}
+
+  /**
+   * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
+   * addresses.
+   */
+  record ConfirmAllocation(NodeAllocationRequest claim, NodeAllocation allocation)
+      implements NodeCommand {}
+
+  /**
+   * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
+   * allocation remains valid.
+   */
+  record RejectAllocation(NodeAllocationRequest claim, Problem problem) implements NodeCommand {}
+
+  /**
+   * Delivers records that the Node entity published earlier and that nodes still store, so that the
+   * entity can recover any that its journal has lost.
+   */
+  record RecoverLostRecords(List<SignedRecord> records) implements NodeCommand {
+    public RecoverLostRecords {
+      records = List.copyOf(records);
     }
+  }
 
-    /** Sets the desired state of the node. */
-    record SetDesiredState(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
+  /**
+   * A node's request to start a new numbering sequence (epoch) for the reports that it sends to the
+   * authority.
+   */
+  record OpenReportEpoch(OpenEpoch hello, Instant receivedAt) implements NodeCommand {}
 
-    /** Removes the node from the fabric. */
-    record Remove(IntentVersion intentVersion, RemovalReason reason) implements NodeCommand {}
+  /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
+  record AcceptReports(Batch batch, Instant receivedAt) implements NodeCommand {}
 
-    /**
-     * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
-     * addresses.
-     */
-    record ConfirmAllocation(NodeAllocationRequest claim, NodeAllocation allocation)
-            implements NodeCommand {}
-
-    /**
-     * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
-     * allocation remains valid.
-     */
-    record RejectAllocation(NodeAllocationRequest claim, Problem problem) implements NodeCommand {}
-
-    /**
-     * Delivers records that the Node entity published earlier and that nodes still store, so that
-     * the entity can recover any that its journal has lost.
-     */
-    record RecoverLostRecords(List<SignedRecord> records) implements NodeCommand {
-        public RecoverLostRecords {
-            records = List.copyOf(records);
-        }
-    }
-
-    /**
-     * A node's request to start a new numbering sequence (epoch) for the reports that it sends to
-     * the authority.
-     */
-    record OpenReportEpoch(OpenEpoch hello, Instant receivedAt) implements NodeCommand {}
-
-    /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
-    record AcceptReports(Batch batch, Instant receivedAt) implements NodeCommand {}
-
-    /**
-     * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
-     * given report.
-     */
-    record AckTunnelReports(Subject peer, ReportId upTo) implements NodeCommand {}
+  /**
+   * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
+   * given report.
+   */
+  record AckTunnelReports(Subject peer, ReportId upTo) implements NodeCommand {}
 }

@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
  * @param backbone the peers to which the node has tunnels for control traffic only
  */
 public record NodeSpec(
-        NodeIntent node,
-        long admitted,
-        @Nullable NodeKeys keys,
-        SortedSet<String> communities,
-        SortedSet<Subject> backbone) {
-    public NodeSpec {
-        communities = Immutable.sortedSet(communities);
-        backbone = Immutable.sortedSet(backbone);
-    }
+    NodeIntent node,
+    long admitted,
+    @Nullable NodeKeys keys,
+    SortedSet<String> communities,
+    SortedSet<Subject> backbone) {
+  public NodeSpec {
+    communities = Immutable.sortedSet(communities);
+    backbone = Immutable.sortedSet(backbone);
+  }
 
-    @JsonIgnore
-    public boolean isEdge() {
-        return node.roles().contains(Role.EDGE);
-    }
+  @JsonIgnore
+  public boolean isEdge() {
+    return node.roles().contains(Role.EDGE);
+  }
 }

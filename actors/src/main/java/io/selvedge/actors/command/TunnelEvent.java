@@ -9,17 +9,17 @@ import io.selvedge.model.ReportCause;
 
 /** A change of a tunnel, as reported by one of its two nodes and journaled by its Tunnel entity. */
 public sealed interface TunnelEvent {
-    TunnelReportMetadata origin();
+  TunnelReportMetadata origin();
 
-    /**
-     * The tunnel entered another stage of its lifecycle.
-     *
-     * @param pathKind the path that packets take after the change
-     */
-    record StageChanged(
-            TunnelStage stage, PathKind pathKind, ReportCause cause, TunnelReportMetadata origin)
-            implements TunnelEvent {}
+  /**
+   * The tunnel entered another stage of its lifecycle.
+   *
+   * @param pathKind the path that packets take after the change
+   */
+  record StageChanged(
+      TunnelStage stage, PathKind pathKind, ReportCause cause, TunnelReportMetadata origin)
+      implements TunnelEvent {}
 
-    /** The health of the tunnel changed. */
-    record HealthChanged(HealthChange change, TunnelReportMetadata origin) implements TunnelEvent {}
+  /** The health of the tunnel changed. */
+  record HealthChanged(HealthChange change, TunnelReportMetadata origin) implements TunnelEvent {}
 }

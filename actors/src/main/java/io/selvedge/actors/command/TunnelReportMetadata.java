@@ -15,4 +15,4 @@ import java.time.Instant;
  * @param receivedAt the time on the clock of the cloud node that received the report
  */
 public record TunnelReportMetadata(
-        Subject reporter, ReportId report, Instant at, HybridTimestamp hlc, Instant receivedAt) {}
+    Subject reporter, ReportId report, Instant at, HybridTimestamp hlc, Instant receivedAt) {}

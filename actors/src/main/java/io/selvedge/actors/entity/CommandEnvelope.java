@@ -7,7 +7,7 @@ package io.selvedge.actors.entity;
  * reordered in transit.
  */
 public record CommandEnvelope(EntityId to, EntityCommand command) {
-    public CommandEnvelope(String id, EntityCommand command) {
-        this(new EntityId(command.kind(), id), command);
-    }
+  public CommandEnvelope(String id, EntityCommand command) {
+    this(new EntityId(command.kind(), id), command);
+  }
 }

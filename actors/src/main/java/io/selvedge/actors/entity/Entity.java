@@ -19,49 +19,46 @@ import org.jspecify.annotations.Nullable;
  * periodically.
  */
 public interface Entity<C extends EntityCommand, E, S> {
-    /** Returns the entity's state before its first event. */
-    S empty();
+  /** Returns the entity's state before its first event. */
+  S empty();
 
-    /** Handles a command and returns the resulting events, outgoing commands and problems. */
-    EntityDecision<E> decide(S state, C command);
+  /** Handles a command and returns the resulting events, outgoing commands and problems. */
+  EntityDecision<E> decide(S state, C command);
 
-    /**
-     * Returns the state after applying an event. Throws an exception if the event is invalid in the
-     * given state, which indicates a corrupt journal.
-     */
-    S evolve(S state, E event);
+  /**
+   * Returns the state after applying an event. Throws an exception if the event is invalid in the
+   * given state, which indicates a corrupt journal.
+   */
+  S evolve(S state, E event);
 
-    /**
-     * Returns the commands to other entities that have not been answered yet and must be resent.
-     */
-    default List<CommandEnvelope> outstanding(S state) {
-        return List.of();
+  /** Returns the commands to other entities that have not been answered yet and must be resent. */
+  default List<CommandEnvelope> outstanding(S state) {
+    return List.of();
+  }
+
+  /**
+   * Returns the acknowledgement to send to a node once the reports in its command are persisted.
+   * Returns null for commands that are not acknowledged to a node.
+   */
+  default @Nullable ReportAck receipt(S state, C command) {
+    return null;
+  }
+
+  /** Returns the latest version of each record that the entity has published. */
+  default List<SignedRecord> currentRecords(S state) {
+    return List.of();
+  }
+
+  /** Answers a read-only query from the entity's state. */
+  default QueryResult query(S state, EntityQuery<?> query) {
+    if (query instanceof PublishedRecords.PageQuery from) {
+      return from.of(currentRecords(state));
     }
+    throw new IllegalArgumentException("this kind of entity does not support the query " + query);
+  }
 
-    /**
-     * Returns the acknowledgement to send to a node once the reports in its command are persisted.
-     * Returns null for commands that are not acknowledged to a node.
-     */
-    default @Nullable ReportAck receipt(S state, C command) {
-        return null;
-    }
-
-    /** Returns the latest version of each record that the entity has published. */
-    default List<SignedRecord> currentRecords(S state) {
-        return List.of();
-    }
-
-    /** Answers a read-only query from the entity's state. */
-    default QueryResult query(S state, EntityQuery<?> query) {
-        if (query instanceof PublishedRecords.PageQuery from) {
-            return from.of(currentRecords(state));
-        }
-        throw new IllegalArgumentException(
-                "this kind of entity does not support the query " + query);
-    }
-
-    /** Returns the record that an event publishes, if any. */
-    default Optional<SignedRecord> published(E event) {
-        return Optional.empty();
-    }
+  /** Returns the record that an event publishes, if any. */
+  default Optional<SignedRecord> published(E event) {
+    return Optional.empty();
+  }
 }

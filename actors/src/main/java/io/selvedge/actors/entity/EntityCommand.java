@@ -7,5 +7,5 @@ package io.selvedge.actors.entity;
  * subinterface.
  */
 public interface EntityCommand {
-    EntityKind kind();
+  EntityKind kind();
 }

@@ -14,18 +14,18 @@ import java.util.List;
  * @param problems messages that each describe an error and its fix
  */
 public record EntityDecision<E>(
-        List<E> events, List<CommandEnvelope> outgoing, List<Problem> problems) {
-    public EntityDecision {
-        events = List.copyOf(events);
-        outgoing = List.copyOf(outgoing);
-        problems = List.copyOf(problems);
-    }
+    List<E> events, List<CommandEnvelope> outgoing, List<Problem> problems) {
+  public EntityDecision {
+    events = List.copyOf(events);
+    outgoing = List.copyOf(outgoing);
+    problems = List.copyOf(problems);
+  }
 
-    public static <E> EntityDecision<E> nothing() {
-        return new EntityDecision<>(List.of(), List.of(), List.of());
-    }
+  public static <E> EntityDecision<E> nothing() {
+    return new EntityDecision<>(List.of(), List.of(), List.of());
+  }
 
-    public static <E> EntityDecision<E> rejected(Problem problem) {
-        return new EntityDecision<>(List.of(), List.of(), List.of(problem));
-    }
+  public static <E> EntityDecision<E> rejected(Problem problem) {
+    return new EntityDecision<>(List.of(), List.of(), List.of(problem));
+  }
 }

@@ -12,36 +12,36 @@ import java.util.function.BiFunction;
  * that results from the events.
  */
 public final class EntityDecisionBuilder<E, S> {
-    private final BiFunction<S, E, S> evolve;
-    private final List<E> events = new ArrayList<>();
-    private final List<CommandEnvelope> outgoing = new ArrayList<>();
-    private final List<Problem> problems = new ArrayList<>();
-    private S state;
+  private final BiFunction<S, E, S> evolve;
+  private final List<E> events = new ArrayList<>();
+  private final List<CommandEnvelope> outgoing = new ArrayList<>();
+  private final List<Problem> problems = new ArrayList<>();
+  private S state;
 
-    public EntityDecisionBuilder(S state, BiFunction<S, E, S> evolve) {
-        this.state = state;
-        this.evolve = evolve;
-    }
+  public EntityDecisionBuilder(S state, BiFunction<S, E, S> evolve) {
+    this.state = state;
+    this.evolve = evolve;
+  }
 
-    public S state() {
-        return state;
-    }
+  public S state() {
+    return state;
+  }
 
-    /** Adds an event to the decision and applies it to the tracked state. */
-    public void emit(E event) {
-        events.add(event);
-        state = evolve.apply(state, event);
-    }
+  /** Adds an event to the decision and applies it to the tracked state. */
+  public void emit(E event) {
+    events.add(event);
+    state = evolve.apply(state, event);
+  }
 
-    public void send(CommandEnvelope envelope) {
-        outgoing.add(envelope);
-    }
+  public void send(CommandEnvelope envelope) {
+    outgoing.add(envelope);
+  }
 
-    public void warn(Problem problem) {
-        problems.add(problem);
-    }
+  public void warn(Problem problem) {
+    problems.add(problem);
+  }
 
-    public EntityDecision<E> build() {
-        return new EntityDecision<>(events, outgoing, problems);
-    }
+  public EntityDecision<E> build() {
+    return new EntityDecision<>(events, outgoing, problems);
+  }
 }

@@ -12,28 +12,27 @@ import java.util.Comparator;
  * or service.
  */
 public record EntityId(EntityKind kind, String id) implements Comparable<EntityId> {
-    private static final Comparator<EntityId> ORDER =
-            Comparator.comparing(EntityId::kind).thenComparing(EntityId::id);
+  private static final Comparator<EntityId> ORDER =
+      Comparator.comparing(EntityId::kind).thenComparing(EntityId::id);
 
-    @Override
-    public int compareTo(EntityId other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(EntityId other) {
+    return ORDER.compare(this, other);
+  }
 
-    @Override
-    public String toString() {
-        return kind + " " + id;
-    }
+  @Override
+  public String toString() {
+    return kind + " " + id;
+  }
 
-    /**
-     * Returns the Kubernetes object that the entity's ID names, or an empty string if it names
-     * none.
-     */
-    public String problemSubject() {
-        return switch (kind) {
-            case COMMUNITY -> "communities/" + NodeSelection.declaredName(id);
-            case SERVICE -> "services/" + ServiceRecordSplitter.serviceOf(id);
-            default -> "";
-        };
-    }
+  /**
+   * Returns the Kubernetes object that the entity's ID names, or an empty string if it names none.
+   */
+  public String problemSubject() {
+    return switch (kind) {
+      case COMMUNITY -> "communities/" + NodeSelection.declaredName(id);
+      case SERVICE -> "services/" + ServiceRecordSplitter.serviceOf(id);
+      default -> "";
+    };
+  }
 }

@@ -7,17 +7,17 @@ package io.selvedge.actors.entity;
  * Sharding.
  */
 public enum EntityKind {
-    FABRIC,
-    NODE,
-    TUNNEL,
-    SERVICE,
-    COMMUNITY,
+  FABRIC,
+  NODE,
+  TUNNEL,
+  SERVICE,
+  COMMUNITY,
 
-    /** An admission to a cluster set, or this cluster's own membership or profile. */
-    MEMBERSHIP,
+  /** An admission to a cluster set, or this cluster's own membership or profile. */
+  MEMBERSHIP,
 
-    /** The policy snapshot, the pods of a group of nodes, or the history of network policies. */
-    POLICY,
-    /** The outages of a site. A node without a site forms a site with its own name. */
-    SITE
+  /** The policy snapshot, the pods of a group of nodes, or the history of network policies. */
+  POLICY,
+  /** The outages of a site. A node without a site forms a site with its own name. */
+  SITE
 }

@@ -7,5 +7,5 @@ package io.selvedge.actors.entity;
  * fabric, so larger results are read page by page.
  */
 public interface EntityQuery<R extends QueryResult> {
-    Class<R> result();
+  Class<R> result();
 }

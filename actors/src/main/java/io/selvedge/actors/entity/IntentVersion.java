@@ -11,9 +11,9 @@ package io.selvedge.actors.entity;
  * @param revision the minor version, which increases with each change of the desired state
  */
 public record IntentVersion(long epoch, long revision) {
-    public static final IntentVersion NONE = new IntentVersion(0, 0);
+  public static final IntentVersion NONE = new IntentVersion(0, 0);
 
-    public boolean isBefore(IntentVersion other) {
-        return epoch < other.epoch || (epoch == other.epoch && revision < other.revision);
-    }
+  public boolean isBefore(IntentVersion other) {
+    return epoch < other.epoch || (epoch == other.epoch && revision < other.revision);
+  }
 }

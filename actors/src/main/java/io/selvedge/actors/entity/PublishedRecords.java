@@ -11,26 +11,25 @@ import java.util.List;
  * @param size the total number of records on all pages
  */
 public record PublishedRecords(List<SignedRecord> records, int size) implements QueryResult {
-    public PublishedRecords {
-        records = List.copyOf(records);
+  public PublishedRecords {
+    records = List.copyOf(records);
+  }
+
+  /**
+   * A query for the page of an entity's published records that starts at the given zero-based
+   * index.
+   */
+  public record PageQuery(int first) implements EntityQuery<PublishedRecords> {
+    @Override
+    public Class<PublishedRecords> result() {
+      return PublishedRecords.class;
     }
 
-    /**
-     * A query for the page of an entity's published records that starts at the given zero-based
-     * index.
-     */
-    public record PageQuery(int first) implements EntityQuery<PublishedRecords> {
-        @Override
-        public Class<PublishedRecords> result() {
-            return PublishedRecords.class;
-        }
-
-        PublishedRecords of(List<SignedRecord> all) {
-            var rest = all.subList(Math.min(first, all.size()), all.size());
-            return new PublishedRecords(
-                    MessageChunks.first(
-                            rest.iterator(), SignedRecord::size, MessageChunks.MAX_BYTES),
-                    all.size());
-        }
+    PublishedRecords of(List<SignedRecord> all) {
+      var rest = all.subList(Math.min(first, all.size()), all.size());
+      return new PublishedRecords(
+          MessageChunks.first(rest.iterator(), SignedRecord::size, MessageChunks.MAX_BYTES),
+          all.size());
     }
+  }
 }

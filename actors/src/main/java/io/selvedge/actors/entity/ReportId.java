@@ -13,27 +13,27 @@ import java.util.Comparator;
  *     covers a range
  */
 public record ReportId(long epoch, long number) implements Comparable<ReportId> {
-    private static final Comparator<ReportId> ORDER =
-            Comparator.comparingLong(ReportId::epoch).thenComparingLong(ReportId::number);
+  private static final Comparator<ReportId> ORDER =
+      Comparator.comparingLong(ReportId::epoch).thenComparingLong(ReportId::number);
 
-    /** Parses the {@code epoch.number} format that {@link #toString} produces. */
-    public static ReportId parse(String text) {
-        int dot = text.indexOf('.');
-        if (dot < 0) {
-            throw new IllegalArgumentException(
-                    "invalid report id '" + text + "': expected the format epoch.number");
-        }
-        return new ReportId(
-                Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
+  /** Parses the {@code epoch.number} format that {@link #toString} produces. */
+  public static ReportId parse(String text) {
+    int dot = text.indexOf('.');
+    if (dot < 0) {
+      throw new IllegalArgumentException(
+          "invalid report id '" + text + "': expected the format epoch.number");
     }
+    return new ReportId(
+        Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
+  }
 
-    @Override
-    public int compareTo(ReportId other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(ReportId other) {
+    return ORDER.compare(this, other);
+  }
 
-    @Override
-    public String toString() {
-        return epoch + "." + number;
-    }
+  @Override
+  public String toString() {
+    return epoch + "." + number;
+  }
 }

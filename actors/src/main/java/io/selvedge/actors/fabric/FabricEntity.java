@@ -54,261 +54,253 @@ import org.pcollections.PSortedMap;
  * never receive the same resource, even if they request it concurrently.
  */
 public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
-    private final Signer signer;
+  private final Signer signer;
 
-    public FabricEntity(Signer signer) {
-        this.signer = signer;
-    }
+  public FabricEntity(Signer signer) {
+    this.signer = signer;
+  }
 
-    @Override
-    public FabricState empty() {
-        return new Uninitialized();
-    }
+  @Override
+  public FabricState empty() {
+    return new Uninitialized();
+  }
 
-    @Override
-    public EntityDecision<FabricEvent> decide(FabricState state, FabricCommand command) {
-        return switch (command) {
-            case ApplyIntent applyIntent -> new IntentApplier(signer, applyIntent).decide(state);
-            case Allocate allocate ->
-                    state instanceof Initialized initialized
-                            ? new NodeAllocator(initialized, allocate).decide()
-                            : EntityDecision.rejected(
-                                    Problem.error(
-                                            ("cannot allocate addresses for uid %s: the fabric has"
-                                                            + " not been created yet")
-                                                    .formatted(allocate.uid())));
-            case FabricCommand.PruneRemovedServices prune -> prune(state, prune);
-            case RecoverLostRecords recovered -> recoverRecords(state, recovered);
-            case ReportLostRecords stale -> recoverEntity(state, stale);
-        };
-    }
+  @Override
+  public EntityDecision<FabricEvent> decide(FabricState state, FabricCommand command) {
+    return switch (command) {
+      case ApplyIntent applyIntent -> new IntentApplier(signer, applyIntent).decide(state);
+      case Allocate allocate ->
+          state instanceof Initialized initialized
+              ? new NodeAllocator(initialized, allocate).decide()
+              : EntityDecision.rejected(
+                  Problem.error(
+                      ("cannot allocate addresses for uid %s: the fabric has"
+                              + " not been created yet")
+                          .formatted(allocate.uid())));
+      case FabricCommand.PruneRemovedServices prune -> prune(state, prune);
+      case RecoverLostRecords recovered -> recoverRecords(state, recovered);
+      case ReportLostRecords stale -> recoverEntity(state, stale);
+    };
+  }
 
-    @Override
-    public FabricState evolve(FabricState state, FabricEvent event) {
-        return switch (state) {
-            case Uninitialized _
-                    when event instanceof Created(var cluster, var epoch, var prefix) ->
-                    new Initialized(
-                            cluster,
-                            new AllocationTable(prefix),
-                            PublishedRecordVersions.EMPTY.inEpoch(epoch));
-            case Uninitialized _ ->
-                    throw new IllegalArgumentException(
-                            "corrupt journal: event precedes the creation of the fabric: " + event);
-            case Initialized initialized -> evolve(initialized, event);
-        };
-    }
+  @Override
+  public FabricState evolve(FabricState state, FabricEvent event) {
+    return switch (state) {
+      case Uninitialized _ when event instanceof Created(var cluster, var epoch, var prefix) ->
+          new Initialized(
+              cluster, new AllocationTable(prefix), PublishedRecordVersions.EMPTY.inEpoch(epoch));
+      case Uninitialized _ ->
+          throw new IllegalArgumentException(
+              "corrupt journal: event precedes the creation of the fabric: " + event);
+      case Initialized initialized -> evolve(initialized, event);
+    };
+  }
 
-    @Override
-    public List<SignedRecord> currentRecords(FabricState state) {
-        return state instanceof Initialized initialized
-                ? List.copyOf(initialized.published().all())
-                : List.of();
-    }
+  @Override
+  public List<SignedRecord> currentRecords(FabricState state) {
+    return state instanceof Initialized initialized
+        ? List.copyOf(initialized.published().all())
+        : List.of();
+  }
 
-    @Override
-    public Optional<SignedRecord> published(FabricEvent event) {
-        return event instanceof FabricEvent.Published(var record)
-                ? Optional.of(record)
-                : Optional.empty();
-    }
+  @Override
+  public Optional<SignedRecord> published(FabricEvent event) {
+    return event instanceof FabricEvent.Published(var record)
+        ? Optional.of(record)
+        : Optional.empty();
+  }
 
-    @Override
-    public QueryResult query(FabricState state, EntityQuery<?> query) {
-        return switch (query) {
-            case FabricInventorySnapshot.PageQuery page ->
-                    state instanceof Initialized initialized
-                            ? page.of(initialized, MessageChunks.MAX_BYTES)
-                            : FabricInventorySnapshot.EMPTY;
-            case KeyOwnerIndex.OwnerQuery of ->
-                    state instanceof Initialized initialized
-                            ? of.in(initialized)
-                            : new KeyOwnerIndex(new TreeMap<>());
-            default -> Entity.super.query(state, query);
-        };
-    }
+  @Override
+  public QueryResult query(FabricState state, EntityQuery<?> query) {
+    return switch (query) {
+      case FabricInventorySnapshot.PageQuery page ->
+          state instanceof Initialized initialized
+              ? page.of(initialized, MessageChunks.MAX_BYTES)
+              : FabricInventorySnapshot.EMPTY;
+      case KeyOwnerIndex.OwnerQuery of ->
+          state instanceof Initialized initialized
+              ? of.in(initialized)
+              : new KeyOwnerIndex(new TreeMap<>());
+      default -> Entity.super.query(state, query);
+    };
+  }
 
-    private static Initialized evolve(Initialized state, FabricEvent event) {
-        var allocations = state.allocations();
-        return switch (event) {
-            case Created _ ->
-                    throw new IllegalArgumentException(
-                            "corrupt journal: the fabric is created twice: " + event);
-            case IntentAccepted(var revision, var digest, var fabric) ->
-                    state.withIntent(revision, digest, fabric);
-            case IntentPartAccepted(var revision) -> state.withIntent(revision, "", state.intent());
-            case NodeAdded(var name, var uid, var revision) ->
-                    state.with(name, new Member(uid, true, revision));
-            case NodeRemoved(var name) -> withNodeRemoved(state, name);
-            case ResourceAdded(var entity) -> state.with(entity);
-            case FabricEvent.ResourcesPruned(var entities) -> state.without(entities);
-            case AddressAllocated(var uid, var address) ->
-                    state.with(allocations.withAddress(uid, address));
-            case PodCidrAllocated(var uid, var pods) ->
-                    state.with(allocations.withPods(uid, List.of(pods), true));
-            case PodCidrsClaimed(var uid, var version, var pods) ->
-                    state.with(allocations.withClaims(uid, version, pods));
-            case KeysRegistered(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
-            case KeyBlocked(var key) -> state.with(allocations.withRevokedKey(key));
-            case EpochStarted(var epoch) -> state.with(state.published().inEpoch(epoch));
-            case Recovered(var record) -> state.with(state.published().recovered(record));
-            case Published(var record) -> state.with(state.published().with(record));
-        };
-    }
+  private static Initialized evolve(Initialized state, FabricEvent event) {
+    var allocations = state.allocations();
+    return switch (event) {
+      case Created _ ->
+          throw new IllegalArgumentException(
+              "corrupt journal: the fabric is created twice: " + event);
+      case IntentAccepted(var revision, var digest, var fabric) ->
+          state.withIntent(revision, digest, fabric);
+      case IntentPartAccepted(var revision) -> state.withIntent(revision, "", state.intent());
+      case NodeAdded(var name, var uid, var revision) ->
+          state.with(name, new Member(uid, true, revision));
+      case NodeRemoved(var name) -> withNodeRemoved(state, name);
+      case ResourceAdded(var entity) -> state.with(entity);
+      case FabricEvent.ResourcesPruned(var entities) -> state.without(entities);
+      case AddressAllocated(var uid, var address) ->
+          state.with(allocations.withAddress(uid, address));
+      case PodCidrAllocated(var uid, var pods) ->
+          state.with(allocations.withPods(uid, List.of(pods), true));
+      case PodCidrsClaimed(var uid, var version, var pods) ->
+          state.with(allocations.withClaims(uid, version, pods));
+      case KeysRegistered(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
+      case KeyBlocked(var key) -> state.with(allocations.withRevokedKey(key));
+      case EpochStarted(var epoch) -> state.with(state.published().inEpoch(epoch));
+      case Recovered(var record) -> state.with(state.published().recovered(record));
+      case Published(var record) -> state.with(state.published().with(record));
+    };
+  }
 
-    private static Initialized withNodeRemoved(Initialized state, String name) {
-        var member = state.members().get(name);
-        if (member == null) {
-            throw new IllegalArgumentException(
-                    "corrupt journal: removal of a node that was never added: " + name);
-        }
-        return state.with(name, new Member(member.uid(), false, member.revision()))
-                .with(state.allocations().withoutClaims(member.uid()));
+  private static Initialized withNodeRemoved(Initialized state, String name) {
+    var member = state.members().get(name);
+    if (member == null) {
+      throw new IllegalArgumentException(
+          "corrupt journal: removal of a node that was never added: " + name);
     }
+    return state
+        .with(name, new Member(member.uid(), false, member.revision()))
+        .with(state.allocations().withoutClaims(member.uid()));
+  }
 
-    /**
-     * Recovers the Fabric entity's records that were found in the fabric. If the journal was lost,
-     * the fabric is recreated from its published settings. If the journal was restored from a
-     * backup, only the missing records are added.
-     */
-    private EntityDecision<FabricEvent> recoverRecords(
-            FabricState state, RecoverLostRecords command) {
-        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        for (var record : command.records()) {
-            record.decode()
-                    .filter(_ -> record.writer().equals(signer.key()))
-                    .ifPresent(decoded -> recover(builder, record, decoded));
-        }
-        if (builder.state() instanceof Initialized initialized
-                && initialized.published().isStale()) {
-            builder.emit(new EpochStarted(initialized.published().recoveredEpoch() + 1));
-        }
-        return FabricRecordPublisher.republishSettings(signer, builder).build();
+  /**
+   * Recovers the Fabric entity's records that were found in the fabric. If the journal was lost,
+   * the fabric is recreated from its published settings. If the journal was restored from a backup,
+   * only the missing records are added.
+   */
+  private EntityDecision<FabricEvent> recoverRecords(
+      FabricState state, RecoverLostRecords command) {
+    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    for (var record : command.records()) {
+      record
+          .decode()
+          .filter(_ -> record.writer().equals(signer.key()))
+          .ifPresent(decoded -> recover(builder, record, decoded));
     }
+    if (builder.state() instanceof Initialized initialized && initialized.published().isStale()) {
+      builder.emit(new EpochStarted(initialized.published().recoveredEpoch() + 1));
+    }
+    return FabricRecordPublisher.republishSettings(signer, builder).build();
+  }
 
-    private static void recover(
-            EntityDecisionBuilder<FabricEvent, FabricState> builder,
-            SignedRecord record,
-            DecodedRecord decoded) {
-        if (builder.state() instanceof Uninitialized
-                && decoded.payload() instanceof FabricSettings lost) {
-            long epoch = record.version().epoch() + 1;
-            builder.emit(new Created(lost.cluster(), epoch, lost.fabricCidr()));
-        }
-        if (!(builder.state() instanceof Initialized initialized)) {
-            return;
-        }
-        if (decoded.payload() instanceof Revocation(var key, _, var holder)) {
-            if (!initialized.allocations().recordKeys().containsKey(key)) {
-                builder.emit(new KeyBlocked(key));
-            }
-            if (holder != null) {
-                restoreAllocation(
-                        builder,
-                        initialized.allocations(),
-                        holder.node().uid(),
-                        holder.fabricAddress());
-            }
-        } else if (initialized.published().lacks(record)) {
-            builder.emit(new Recovered(record));
-        }
+  private static void recover(
+      EntityDecisionBuilder<FabricEvent, FabricState> builder,
+      SignedRecord record,
+      DecodedRecord decoded) {
+    if (builder.state() instanceof Uninitialized
+        && decoded.payload() instanceof FabricSettings lost) {
+      long epoch = record.version().epoch() + 1;
+      builder.emit(new Created(lost.cluster(), epoch, lost.fabricCidr()));
     }
+    if (!(builder.state() instanceof Initialized initialized)) {
+      return;
+    }
+    if (decoded.payload() instanceof Revocation(var key, _, var holder)) {
+      if (!initialized.allocations().recordKeys().containsKey(key)) {
+        builder.emit(new KeyBlocked(key));
+      }
+      if (holder != null) {
+        restoreAllocation(
+            builder, initialized.allocations(), holder.node().uid(), holder.fabricAddress());
+      }
+    } else if (initialized.published().lacks(record)) {
+      builder.emit(new Recovered(record));
+    }
+  }
 
-    private EntityDecision<FabricEvent> prune(
-            FabricState state, FabricCommand.PruneRemovedServices command) {
-        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        if (state instanceof Initialized initialized
-                && command.version()
-                        .equals(
-                                new IntentVersion(
-                                        initialized.published().epoch(), initialized.revision()))) {
-            var listed =
-                    command.entities().stream()
-                            .filter(each -> initialized.resources().containsKey(each.toString()))
-                            .toList();
-            if (!listed.isEmpty()) {
-                builder.emit(new FabricEvent.ResourcesPruned(listed));
-            }
-        }
-        return builder.build();
+  private EntityDecision<FabricEvent> prune(
+      FabricState state, FabricCommand.PruneRemovedServices command) {
+    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    if (state instanceof Initialized initialized
+        && command
+            .version()
+            .equals(new IntentVersion(initialized.published().epoch(), initialized.revision()))) {
+      var listed =
+          command.entities().stream()
+              .filter(each -> initialized.resources().containsKey(each.toString()))
+              .toList();
+      if (!listed.isEmpty()) {
+        builder.emit(new FabricEvent.ResourcesPruned(listed));
+      }
     }
+    return builder.build();
+  }
 
-    private EntityDecision<FabricEvent> recoverEntity(
-            FabricState state, ReportLostRecords command) {
-        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        if (!(state instanceof Initialized initialized)) {
-            return EntityDecision.rejected(
-                    Problem.error(
-                            ("cannot recover the records of %s yet: the fabric's own records"
-                                            + " have not been recovered")
-                                    .formatted(command.entity())));
-        }
-        var entity = command.entity();
-        boolean hasResource =
-                entity.kind() == EntityKind.COMMUNITY
-                        || entity.kind() == EntityKind.SERVICE
-                        || entity.kind() == EntityKind.MEMBERSHIP;
-        if (hasResource && !initialized.resources().containsKey(entity.toString())) {
-            builder.emit(new ResourceAdded(entity));
-        }
-        if (command.lost() != null) {
-            restoreAllocation(builder, initialized, command.lost());
-        }
-        if (command.version().epoch() >= initialized.published().epoch()) {
-            builder.emit(new EpochStarted(command.version().epoch() + 1));
-        }
-        return FabricRecordPublisher.republishSettings(signer, builder).build();
+  private EntityDecision<FabricEvent> recoverEntity(FabricState state, ReportLostRecords command) {
+    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    if (!(state instanceof Initialized initialized)) {
+      return EntityDecision.rejected(
+          Problem.error(
+              ("cannot recover the records of %s yet: the fabric's own records"
+                      + " have not been recovered")
+                  .formatted(command.entity())));
     }
+    var entity = command.entity();
+    boolean hasResource =
+        entity.kind() == EntityKind.COMMUNITY
+            || entity.kind() == EntityKind.SERVICE
+            || entity.kind() == EntityKind.MEMBERSHIP;
+    if (hasResource && !initialized.resources().containsKey(entity.toString())) {
+      builder.emit(new ResourceAdded(entity));
+    }
+    if (command.lost() != null) {
+      restoreAllocation(builder, initialized, command.lost());
+    }
+    if (command.version().epoch() >= initialized.published().epoch()) {
+      builder.emit(new EpochStarted(command.version().epoch() + 1));
+    }
+    return FabricRecordPublisher.republishSettings(signer, builder).build();
+  }
 
-    /**
-     * Restores a node's membership, addresses and keys from its recovered grant, except for any
-     * part that conflicts with the current state.
-     */
-    private static void restoreAllocation(
-            EntityDecisionBuilder<FabricEvent, FabricState> builder,
-            Initialized initialized,
-            RecoveredNodeAllocation lost) {
-        var allocations = initialized.allocations();
-        String uid = lost.uid();
-        if (!initialized.members().containsKey(lost.name())
-                && !hasUid(initialized.members(), uid)) {
-            builder.emit(new NodeAdded(lost.name(), uid, initialized.revision()));
-        }
-        restoreAllocation(builder, allocations, uid, lost.allocation().fabricAddress());
-        for (var pods : Cidr.widest(lost.allocation().podCidrs())) {
-            if (allocations.overlappingPods(pods).isEmpty() && isInPool(initialized, pods)) {
-                builder.emit(new PodCidrAllocated(uid, pods));
-            }
-        }
-        if (!allocations.recordKeys().containsKey(lost.keys().recordKey())
-                && !allocations.ikeKeys().containsKey(lost.keys().ikeKey())) {
-            builder.emit(new KeysRegistered(uid, lost.keys()));
-        }
+  /**
+   * Restores a node's membership, addresses and keys from its recovered grant, except for any part
+   * that conflicts with the current state.
+   */
+  private static void restoreAllocation(
+      EntityDecisionBuilder<FabricEvent, FabricState> builder,
+      Initialized initialized,
+      RecoveredNodeAllocation lost) {
+    var allocations = initialized.allocations();
+    String uid = lost.uid();
+    if (!initialized.members().containsKey(lost.name()) && !hasUid(initialized.members(), uid)) {
+      builder.emit(new NodeAdded(lost.name(), uid, initialized.revision()));
     }
+    restoreAllocation(builder, allocations, uid, lost.allocation().fabricAddress());
+    for (var pods : Cidr.widest(lost.allocation().podCidrs())) {
+      if (allocations.overlappingPods(pods).isEmpty() && isInPool(initialized, pods)) {
+        builder.emit(new PodCidrAllocated(uid, pods));
+      }
+    }
+    if (!allocations.recordKeys().containsKey(lost.keys().recordKey())
+        && !allocations.ikeKeys().containsKey(lost.keys().ikeKey())) {
+      builder.emit(new KeysRegistered(uid, lost.keys()));
+    }
+  }
 
-    private static void restoreAllocation(
-            EntityDecisionBuilder<FabricEvent, FabricState> builder,
-            AllocationTable allocations,
-            String uid,
-            IpAddress address) {
-        if (!allocations.addresses().containsKey(uid)
-                && !allocations.addressOwners().containsKey(address)
-                && allocations.fabricCidr().contains(address)) {
-            builder.emit(new AddressAllocated(uid, address));
-        }
+  private static void restoreAllocation(
+      EntityDecisionBuilder<FabricEvent, FabricState> builder,
+      AllocationTable allocations,
+      String uid,
+      IpAddress address) {
+    if (!allocations.addresses().containsKey(uid)
+        && !allocations.addressOwners().containsKey(address)
+        && allocations.fabricCidr().contains(address)) {
+      builder.emit(new AddressAllocated(uid, address));
     }
+  }
 
-    static boolean hasUid(PSortedMap<String, Member> members, String uid) {
-        return members.values().stream().anyMatch(member -> member.uid().equals(uid));
-    }
+  static boolean hasUid(PSortedMap<String, Member> members, String uid) {
+    return members.values().stream().anyMatch(member -> member.uid().equals(uid));
+  }
 
-    /**
-     * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal
-     * was lost, every CIDR is assumed to be from a pool.
-     */
-    private static boolean isInPool(Initialized initialized, Cidr pods) {
-        var intent = initialized.intent();
-        return intent == null
-                || intent.podPools().stream().anyMatch(pool -> pool.cidr().contains(pods));
-    }
+  /**
+   * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal
+   * was lost, every CIDR is assumed to be from a pool.
+   */
+  private static boolean isInPool(Initialized initialized, Cidr pods) {
+    var intent = initialized.intent();
+    return intent == null
+        || intent.podPools().stream().anyMatch(pool -> pool.cidr().contains(pods));
+  }
 }

@@ -23,85 +23,85 @@ import org.jspecify.annotations.Nullable;
  * records) of the fabric scope.
  */
 final class FabricRecordPublisher {
-    static final int MTU = 1400;
+  static final int MTU = 1400;
 
-    private FabricRecordPublisher() {}
+  private FabricRecordPublisher() {}
 
-    /**
-     * Republishes the fabric settings, but only if they have been published before. Settings are
-     * published for the first time only once the complete desired state (intent) has been accepted.
-     */
-    static EntityDecisionBuilder<FabricEvent, FabricState> republishSettings(
-            Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
-        return builder.state() instanceof Initialized initialized
-                        && publishedSettings(initialized) != null
-                ? settings(signer, builder)
-                : builder;
+  /**
+   * Republishes the fabric settings, but only if they have been published before. Settings are
+   * published for the first time only once the complete desired state (intent) has been accepted.
+   */
+  static EntityDecisionBuilder<FabricEvent, FabricState> republishSettings(
+      Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
+    return builder.state() instanceof Initialized initialized
+            && publishedSettings(initialized) != null
+        ? settings(signer, builder)
+        : builder;
+  }
+
+  /**
+   * Publishes the fabric settings and the roster (list of live records) if they have changed, or if
+   * the authority has increased its epoch (the major part of record versions) since they were
+   * signed.
+   */
+  static EntityDecisionBuilder<FabricEvent, FabricState> settings(
+      Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
+    if (!(builder.state() instanceof Initialized state) || state.intent() == null) {
+      return builder;
     }
+    var subject = subject(state);
+    var publication =
+        new RecordBatchBuilder(state.published(), signer, state.cluster(), new Scope.Fabric());
+    publication.publish(subject, settings(state, state.intent()));
+    publication.records().forEach(record -> builder.emit(new Published(record)));
+    publication.problems().forEach(builder::warn);
+    return builder;
+  }
 
-    /**
-     * Publishes the fabric settings and the roster (list of live records) if they have changed, or
-     * if the authority has increased its epoch (the major part of record versions) since they were
-     * signed.
-     */
-    static EntityDecisionBuilder<FabricEvent, FabricState> settings(
-            Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
-        if (!(builder.state() instanceof Initialized state) || state.intent() == null) {
-            return builder;
-        }
-        var subject = subject(state);
-        var publication =
-                new RecordBatchBuilder(
-                        state.published(), signer, state.cluster(), new Scope.Fabric());
-        publication.publish(subject, settings(state, state.intent()));
-        publication.records().forEach(record -> builder.emit(new Published(record)));
-        publication.problems().forEach(builder::warn);
-        return builder;
+  /**
+   * Returns the fabric settings to publish. While a large change of the desired state is still
+   * arriving in chunks, returns the previously published settings.
+   */
+  private static FabricSettings settings(Initialized state, FabricIntent intent) {
+    var known = publishedSettings(state);
+    if (known != null && state.digest().isEmpty()) {
+      return known;
     }
+    return new FabricSettings(
+        state.cluster(),
+        intent.clusterCidrs(),
+        intent.serviceCidrs(),
+        state.allocations().fabricCidr(),
+        connectors(state, intent),
+        MTU,
+        intent.cloud(),
+        intent.ports(),
+        intent.dns(),
+        intent.requirePostQuantum());
+  }
 
-    /**
-     * Returns the fabric settings to publish. While a large change of the desired state is still
-     * arriving in chunks, returns the previously published settings.
-     */
-    private static FabricSettings settings(Initialized state, FabricIntent intent) {
-        var known = publishedSettings(state);
-        if (known != null && state.digest().isEmpty()) {
-            return known;
-        }
-        return new FabricSettings(
-                state.cluster(),
-                intent.clusterCidrs(),
-                intent.serviceCidrs(),
-                state.allocations().fabricCidr(),
-                connectors(state, intent),
-                MTU,
-                intent.cloud(),
-                intent.ports(),
-                intent.dns(),
-                intent.requirePostQuantum());
-    }
+  private static SortedMap<Subject, List<IpAddress>> connectors(
+      Initialized state, FabricIntent intent) {
+    var connectors = new TreeMap<Subject, List<IpAddress>>();
+    intent
+        .connectors()
+        .forEach((name, addresses) -> {
+          var member = state.members().get(name);
+          if (member != null && member.declared()) {
+            connectors.put(new Subject(state.cluster(), member.uid()), addresses);
+          }
+        });
+    return connectors;
+  }
 
-    private static SortedMap<Subject, List<IpAddress>> connectors(
-            Initialized state, FabricIntent intent) {
-        var connectors = new TreeMap<Subject, List<IpAddress>>();
-        intent.connectors()
-                .forEach((name, addresses) -> {
-                    var member = state.members().get(name);
-                    if (member != null && member.declared()) {
-                        connectors.put(new Subject(state.cluster(), member.uid()), addresses);
-                    }
-                });
-        return connectors;
-    }
+  private static @Nullable FabricSettings publishedSettings(Initialized state) {
+    return state.published().payload(RecordType.FABRIC_SETTINGS, subject(state))
+            instanceof FabricSettings known
+        ? known
+        : null;
+  }
 
-    private static @Nullable FabricSettings publishedSettings(Initialized state) {
-        return state.published().payload(RecordType.FABRIC_SETTINGS, subject(state))
-                        instanceof FabricSettings known
-                ? known
-                : null;
-    }
-
-    private static Subject subject(Initialized state) {
-        return new Subject(state.cluster(), "fabric");
-    }
+  private static Subject subject(Initialized state) {
+    return new Subject(state.cluster(), "fabric");
+  }
 }

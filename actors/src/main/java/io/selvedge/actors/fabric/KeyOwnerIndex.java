@@ -17,34 +17,30 @@ import java.util.TreeMap;
  * node are omitted.
  */
 public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements QueryResult {
-    public KeyOwnerIndex {
-        uids = Immutable.sortedMap(uids);
+  public KeyOwnerIndex {
+    uids = Immutable.sortedMap(uids);
+  }
+
+  /** A query for the nodes that own the given record keys. */
+  public record OwnerQuery(SortedSet<RecordPublicKey> keys) implements EntityQuery<KeyOwnerIndex> {
+    public OwnerQuery {
+      keys = Immutable.sortedSet(keys);
     }
 
-    /** A query for the nodes that own the given record keys. */
-    public record OwnerQuery(SortedSet<RecordPublicKey> keys)
-            implements EntityQuery<KeyOwnerIndex> {
-        public OwnerQuery {
-            keys = Immutable.sortedSet(keys);
-        }
-
-        @Override
-        public Class<KeyOwnerIndex> result() {
-            return KeyOwnerIndex.class;
-        }
-
-        KeyOwnerIndex in(Initialized state) {
-            var uids = new TreeMap<RecordPublicKey, String>();
-            for (var key : keys) {
-                var uid =
-                        state.allocations()
-                                .recordKeys()
-                                .getOrDefault(key, AllocationTable.NO_OWNER);
-                if (!uid.equals(AllocationTable.NO_OWNER)) {
-                    uids.put(key, uid);
-                }
-            }
-            return new KeyOwnerIndex(uids);
-        }
+    @Override
+    public Class<KeyOwnerIndex> result() {
+      return KeyOwnerIndex.class;
     }
+
+    KeyOwnerIndex in(Initialized state) {
+      var uids = new TreeMap<RecordPublicKey, String>();
+      for (var key : keys) {
+        var uid = state.allocations().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
+        if (!uid.equals(AllocationTable.NO_OWNER)) {
+          uids.put(key, uid);
+        }
+      }
+      return new KeyOwnerIndex(uids);
+    }
+  }
 }

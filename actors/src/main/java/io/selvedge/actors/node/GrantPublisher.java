@@ -23,110 +23,108 @@ import io.selvedge.replication.record.Signer;
  * its scope, and the revocations of its keys.
  */
 final class GrantPublisher {
-    private final Subject node;
-    private final Signer signer;
+  private final Subject node;
+  private final Signer signer;
 
-    GrantPublisher(Subject node, Signer signer) {
-        this.node = node;
-        this.signer = signer;
-    }
+  GrantPublisher(Subject node, Signer signer) {
+    this.node = node;
+    this.signer = signer;
+  }
 
-    void publish(EntityDecisionBuilder<NodeEvent, NodeState> builder) {
-        var state = builder.state();
-        var published = state.retained().published();
-        var publication =
-                new RecordBatchBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
-        switch (state) {
-            case Unknown _ -> {
-                return;
-            }
-            case Active declared -> grant(declared, publication, builder);
-            case Removed _ -> {
-                if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
-                    var holder =
-                            new Revocation.RevokedKeyOwner(
-                                    node, last.name(), last.fabricAddress(), last.ikeKey());
-                    publication.revoke(Revocation.ofNode(last.recordKey(), holder));
-                }
-            }
+  void publish(EntityDecisionBuilder<NodeEvent, NodeState> builder) {
+    var state = builder.state();
+    var published = state.retained().published();
+    var publication =
+        new RecordBatchBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
+    switch (state) {
+      case Unknown _ -> {
+        return;
+      }
+      case Active declared -> grant(declared, publication, builder);
+      case Removed _ -> {
+        if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
+          var holder =
+              new Revocation.RevokedKeyOwner(
+                  node, last.name(), last.fabricAddress(), last.ikeKey());
+          publication.revoke(Revocation.ofNode(last.recordKey(), holder));
         }
-        publication.records().forEach(record -> builder.emit(new NodeEvent.Published(record)));
-        publication.problems().forEach(builder::warn);
+      }
     }
+    publication.records().forEach(record -> builder.emit(new NodeEvent.Published(record)));
+    publication.problems().forEach(builder::warn);
+  }
 
-    private void grant(
-            Active declared,
-            RecordBatchBuilder publication,
-            EntityDecisionBuilder<NodeEvent, NodeState> builder) {
-        String name = declared.spec().node().name();
-        var registered = RequestsToFabricEntity.keys(declared);
-        if (registered == null) {
-            builder.warn(NodeEntity.notJoined(name));
-            return;
-        }
-        if (RequestsToFabricEntity.isRevoked(declared, registered)) {
-            builder.warn(
-                    Problem.error(
-                                    "node %s is registered with a revoked record key"
-                                            .formatted(name),
-                                    "register new keys for it")
-                            .aboutNode(name));
-            retainGrant(declared, publication);
-            return;
-        }
-        if (declared.spec().node().usesUndeclaredCalico()) {
-            // The node's plan would create a bridge on addresses that running Calico pods use.
-            builder.warn(
-                    Problem.error(
-                                    "node %s cannot get a new grant because Calico manages its pods"
-                                            .formatted(name),
-                                    "set spec.cloudCNI: calico in the Fabric")
-                            .aboutNode(name));
-            retainGrant(declared, publication);
-            return;
-        }
-        var claim = declared.retained().claim();
-        var allocation = declared.retained().allocation();
-        var keys = claim == null ? null : claim.keys();
-        if (allocation == null || keys == null || RequestsToFabricEntity.isPending(declared)) {
-            retainGrant(declared, publication);
-        } else {
-            publication.publish(node, grant(declared.spec(), allocation, keys));
-        }
+  private void grant(
+      Active declared,
+      RecordBatchBuilder publication,
+      EntityDecisionBuilder<NodeEvent, NodeState> builder) {
+    String name = declared.spec().node().name();
+    var registered = RequestsToFabricEntity.keys(declared);
+    if (registered == null) {
+      builder.warn(NodeEntity.notJoined(name));
+      return;
     }
+    if (RequestsToFabricEntity.isRevoked(declared, registered)) {
+      builder.warn(
+          Problem.error(
+                  "node %s is registered with a revoked record key".formatted(name),
+                  "register new keys for it")
+              .aboutNode(name));
+      retainGrant(declared, publication);
+      return;
+    }
+    if (declared.spec().node().usesUndeclaredCalico()) {
+      // The node's plan would create a bridge on addresses that running Calico pods use.
+      builder.warn(
+          Problem.error(
+                  "node %s cannot get a new grant because Calico manages its pods".formatted(name),
+                  "set spec.cloudCNI: calico in the Fabric")
+              .aboutNode(name));
+      retainGrant(declared, publication);
+      return;
+    }
+    var claim = declared.retained().claim();
+    var allocation = declared.retained().allocation();
+    var keys = claim == null ? null : claim.keys();
+    if (allocation == null || keys == null || RequestsToFabricEntity.isPending(declared)) {
+      retainGrant(declared, publication);
+    } else {
+      publication.publish(node, grant(declared.spec(), allocation, keys));
+    }
+  }
 
-    /**
-     * Retains the node's existing grant, unless the grant has been deleted or its record key has
-     * been revoked.
-     */
-    private void retainGrant(Active declared, RecordBatchBuilder publication) {
-        var published = declared.retained().published();
-        var record = published.record(RecordType.NODE_GRANT, node);
-        if (record != null
-                && published.isLive(record)
-                && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last
-                && !RequestsToFabricEntity.isRevoked(
-                        declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
-            publication.publish(node, last);
-        }
+  /**
+   * Retains the node's existing grant, unless the grant has been deleted or its record key has been
+   * revoked.
+   */
+  private void retainGrant(Active declared, RecordBatchBuilder publication) {
+    var published = declared.retained().published();
+    var record = published.record(RecordType.NODE_GRANT, node);
+    if (record != null
+        && published.isLive(record)
+        && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last
+        && !RequestsToFabricEntity.isRevoked(
+            declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
+      publication.publish(node, last);
     }
+  }
 
-    private static NodeGrant grant(NodeSpec spec, NodeAllocation allocation, NodeKeys keys) {
-        var node = spec.node();
-        return new NodeGrant(
-                node.name(),
-                node.roles(),
-                node.site().isEmpty() ? node.name() : node.site(),
-                node.zone(),
-                node.region(),
-                allocation.fabricAddress(),
-                allocation.podCidrs(),
-                node.publicAddresses(),
-                spec.communities(),
-                spec.backbone(),
-                keys.recordKey(),
-                keys.ikeKey(),
-                node.cloudAccess(),
-                node.publicPort());
-    }
+  private static NodeGrant grant(NodeSpec spec, NodeAllocation allocation, NodeKeys keys) {
+    var node = spec.node();
+    return new NodeGrant(
+        node.name(),
+        node.roles(),
+        node.site().isEmpty() ? node.name() : node.site(),
+        node.zone(),
+        node.region(),
+        allocation.fabricAddress(),
+        allocation.podCidrs(),
+        node.publicAddresses(),
+        spec.communities(),
+        spec.backbone(),
+        keys.recordKey(),
+        keys.ikeKey(),
+        node.cloudAccess(),
+        node.publicPort());
+  }
 }

@@ -17,44 +17,41 @@ import org.pcollections.TreePMap;
  *     acknowledge the removal
  */
 public record ReportedTunnelPeers(
-        PSortedMap<Subject, ReportId> current, PSortedMap<Subject, TunnelReportMetadata> removed) {
-    static final ReportedTunnelPeers NONE =
-            new ReportedTunnelPeers(TreePMap.empty(), TreePMap.empty());
+    PSortedMap<Subject, ReportId> current, PSortedMap<Subject, TunnelReportMetadata> removed) {
+  static final ReportedTunnelPeers NONE =
+      new ReportedTunnelPeers(TreePMap.empty(), TreePMap.empty());
 
-    /**
-     * Applies a tunnel report. At most {@code maxPeers} peers are tracked, because a node could
-     * report an unlimited number of fake peers.
-     */
-    ReportedTunnelPeers with(Subject peer, Report report, ReportId id, int maxPeers) {
-        if (report instanceof Report.Tunnel tunnel
-                && tunnel.stage() == Report.TunnelStage.REMOVED) {
-            return new ReportedTunnelPeers(current.minus(peer), removed);
-        }
-        return current.containsKey(peer) || current.size() + removed.size() >= maxPeers
-                ? this
-                : new ReportedTunnelPeers(current.plus(peer, id), removed);
+  /**
+   * Applies a tunnel report. At most {@code maxPeers} peers are tracked, because a node could
+   * report an unlimited number of fake peers.
+   */
+  ReportedTunnelPeers with(Subject peer, Report report, ReportId id, int maxPeers) {
+    if (report instanceof Report.Tunnel tunnel && tunnel.stage() == Report.TunnelStage.REMOVED) {
+      return new ReportedTunnelPeers(current.minus(peer), removed);
     }
+    return current.containsKey(peer) || current.size() + removed.size() >= maxPeers
+        ? this
+        : new ReportedTunnelPeers(current.plus(peer, id), removed);
+  }
 
-    ReportedTunnelPeers with(Report.PlannedPeerRange inventory, TunnelReportMetadata origin) {
-        var next = this;
-        var after = inventory.after();
-        for (var peer : (after == null ? current : current.tailMap(after, false)).keySet()) {
-            if (!inventory.open() && peer.compareTo(inventory.peers().last()) > 0) {
-                break;
-            }
-            if (inventory.lacks(peer)) {
-                next =
-                        new ReportedTunnelPeers(
-                                next.current.minus(peer), next.removed.plus(peer, origin));
-            }
-        }
-        return next;
+  ReportedTunnelPeers with(Report.PlannedPeerRange inventory, TunnelReportMetadata origin) {
+    var next = this;
+    var after = inventory.after();
+    for (var peer : (after == null ? current : current.tailMap(after, false)).keySet()) {
+      if (!inventory.open() && peer.compareTo(inventory.peers().last()) > 0) {
+        break;
+      }
+      if (inventory.lacks(peer)) {
+        next = new ReportedTunnelPeers(next.current.minus(peer), next.removed.plus(peer, origin));
+      }
     }
+    return next;
+  }
 
-    ReportedTunnelPeers acknowledge(Subject peer, ReportId upTo) {
-        var end = removed.get(peer);
-        return end == null || end.report().compareTo(upTo) > 0
-                ? this
-                : new ReportedTunnelPeers(current, removed.minus(peer));
-    }
+  ReportedTunnelPeers acknowledge(Subject peer, ReportId upTo) {
+    var end = removed.get(peer);
+    return end == null || end.report().compareTo(upTo) > 0
+        ? this
+        : new ReportedTunnelPeers(current, removed.minus(peer));
+  }
 }

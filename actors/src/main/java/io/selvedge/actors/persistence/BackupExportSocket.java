@@ -26,64 +26,63 @@ import org.slf4j.LoggerFactory;
  * use. The client sends the backup's header line and receives the complete backup.
  */
 final class BackupExportSocket {
-    private static final Logger LOG = LoggerFactory.getLogger(BackupExportSocket.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BackupExportSocket.class);
 
-    /**
-     * The client's timeout for a backup. The database may need a long time to return the first row.
-     */
-    private static final Duration EXPORT_TIMEOUT = Duration.ofMinutes(10);
+  /**
+   * The client's timeout for a backup. The database may need a long time to return the first row.
+   */
+  private static final Duration EXPORT_TIMEOUT = Duration.ofMinutes(10);
 
-    private BackupExportSocket() {}
+  private BackupExportSocket() {}
 
-    /**
-     * Starts the backup server. Returns null if the socket cannot be opened; the node then runs
-     * normally, but must be stopped for a backup.
-     */
-    static @Nullable LineServer open(JournalSettings.H2 file, DataSource reads) {
-        try {
-            return LineServer.open(path(file), (header, out) -> serveBackup(reads, header, out));
-        } catch (IOException | UnsupportedOperationException failed) {
-            LOG.warn(
-                    "failed to open the journal's export socket; backups are not possible"
-                            + " while this node is running",
-                    failed);
-            return null;
-        }
+  /**
+   * Starts the backup server. Returns null if the socket cannot be opened; the node then runs
+   * normally, but must be stopped for a backup.
+   */
+  static @Nullable LineServer open(JournalSettings.H2 file, DataSource reads) {
+    try {
+      return LineServer.open(path(file), (header, out) -> serveBackup(reads, header, out));
+    } catch (IOException | UnsupportedOperationException failed) {
+      LOG.warn(
+          "failed to open the journal's export socket; backups are not possible"
+              + " while this node is running",
+          failed);
+      return null;
     }
+  }
 
-    /**
-     * Copies a backup from the process that has the H2 file open. Returns false if no process is
-     * listening on the socket.
-     */
-    static boolean copy(JournalSettings.H2 file, String header, OutputStream out)
-            throws IOException {
-        try {
-            new LineClient(path(file), EXPORT_TIMEOUT).request(header, out);
-            return true;
-        } catch (ConnectException notListening) {
-            return false;
-        }
+  /**
+   * Copies a backup from the process that has the H2 file open. Returns false if no process is
+   * listening on the socket.
+   */
+  static boolean copy(JournalSettings.H2 file, String header, OutputStream out) throws IOException {
+    try {
+      new LineClient(path(file), EXPORT_TIMEOUT).request(header, out);
+      return true;
+    } catch (ConnectException notListening) {
+      return false;
     }
+  }
 
-    private static Path path(JournalSettings.H2 file) {
-        return file.directory().resolve("export.sock");
-    }
+  private static Path path(JournalSettings.H2 file) {
+    return file.directory().resolve("export.sock");
+  }
 
-    /**
-     * Writes a backup to a client. A failure is only logged, because the client detects it by the
-     * missing checksum line.
-     */
-    private static void serveBackup(DataSource reads, String line, OutputStream client)
-            throws IOException {
-        var request = new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
-        var header = new BackupReader("request", request).header();
-        try (var connection = reads.getConnection()) {
-            var out = new BufferedOutputStream(client, 1 << 16);
-            var writer = new BackupWriter(out, header);
-            JournalBackups.write(connection, JournalDataSource.Dialect.H2, writer);
-            writer.finish();
-        } catch (IOException | SQLException failed) {
-            LOG.warn("failed to complete a journal backup", failed);
-        }
+  /**
+   * Writes a backup to a client. A failure is only logged, because the client detects it by the
+   * missing checksum line.
+   */
+  private static void serveBackup(DataSource reads, String line, OutputStream client)
+      throws IOException {
+    var request = new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
+    var header = new BackupReader("request", request).header();
+    try (var connection = reads.getConnection()) {
+      var out = new BufferedOutputStream(client, 1 << 16);
+      var writer = new BackupWriter(out, header);
+      JournalBackups.write(connection, JournalDataSource.Dialect.H2, writer);
+      writer.finish();
+    } catch (IOException | SQLException failed) {
+      LOG.warn("failed to complete a journal backup", failed);
     }
+  }
 }

@@ -16,42 +16,42 @@ import java.util.SortedSet;
  *     records
  */
 public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> cloudNodes) {
-    public CloudNodeCountCheck {
-        cloudNodes = Immutable.sortedSet(cloudNodes);
-        if (!cloudNodes.contains(node)) {
-            throw new IllegalArgumentException(
-                    "node " + node + " is not one of the cloud nodes " + cloudNodes);
-        }
+  public CloudNodeCountCheck {
+    cloudNodes = Immutable.sortedSet(cloudNodes);
+    if (!cloudNodes.contains(node)) {
+      throw new IllegalArgumentException(
+          "node " + node + " is not one of the cloud nodes " + cloudNodes);
     }
+  }
 
-    public boolean isAlone() {
-        return cloudNodes.size() == 1;
-    }
+  public boolean isAlone() {
+    return cloudNodes.size() == 1;
+  }
 
-    /**
-     * Throws an exception with the reason if this number of cloud nodes cannot share the given
-     * journal.
-     */
-    public void check(JournalSettings journal) throws JournalException {
-        if (!isAlone() && journal instanceof JournalSettings.H2) {
-            throw new JournalException(
-                    ("%s is %s, an H2 file that supports only one cloud node, but"
-                                    + " there are %d (%s): three or more cloud nodes need a shared"
-                                    + " PostgreSQL database"
-                                    + " (postgresql://host:port/database?user=name)")
-                            .formatted(
-                                    JournalSettings.FIELD,
-                                    journal,
-                                    cloudNodes.size(),
-                                    String.join(", ", cloudNodes)));
-        }
-        if (cloudNodes.size() == 2) {
-            throw new JournalException(
-                    "the authority cannot run on exactly two cloud nodes (%s)"
-                                    .formatted(String.join(", ", cloudNodes))
-                            + ": after a network partition neither has a majority, so two"
-                            + " nodes are less available than one; declare one cloud node, or"
-                            + " at least three");
-        }
+  /**
+   * Throws an exception with the reason if this number of cloud nodes cannot share the given
+   * journal.
+   */
+  public void check(JournalSettings journal) throws JournalException {
+    if (!isAlone() && journal instanceof JournalSettings.H2) {
+      throw new JournalException(
+          ("%s is %s, an H2 file that supports only one cloud node, but"
+                  + " there are %d (%s): three or more cloud nodes need a shared"
+                  + " PostgreSQL database"
+                  + " (postgresql://host:port/database?user=name)")
+              .formatted(
+                  JournalSettings.FIELD,
+                  journal,
+                  cloudNodes.size(),
+                  String.join(", ", cloudNodes)));
     }
+    if (cloudNodes.size() == 2) {
+      throw new JournalException(
+          "the authority cannot run on exactly two cloud nodes (%s)"
+                  .formatted(String.join(", ", cloudNodes))
+              + ": after a network partition neither has a majority, so two"
+              + " nodes are less available than one; declare one cloud node, or"
+              + " at least three");
+    }
+  }
 }

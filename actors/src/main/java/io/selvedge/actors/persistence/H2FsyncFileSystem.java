@@ -14,22 +14,22 @@ import org.h2.store.fs.FilePathWrapper;
  * record.
  */
 public final class H2FsyncFileSystem extends FilePathWrapper {
-    static final String SCHEME = "forced";
+  static final String SCHEME = "forced";
 
-    /** Creates an instance. H2 calls this constructor by reflection. */
-    public H2FsyncFileSystem() {}
+  /** Creates an instance. H2 calls this constructor by reflection. */
+  public H2FsyncFileSystem() {}
 
-    static void register() {
-        FilePath.register(new H2FsyncFileSystem());
-    }
+  static void register() {
+    FilePath.register(new H2FsyncFileSystem());
+  }
 
-    @Override
-    public String getScheme() {
-        return SCHEME;
-    }
+  @Override
+  public String getScheme() {
+    return SCHEME;
+  }
 
-    @Override
-    public FileChannel open(String mode) throws IOException {
-        return super.open(mode.equals("rw") ? "rwd" : mode);
-    }
+  @Override
+  public FileChannel open(String mode) throws IOException {
+    return super.open(mode.equals("rw") ? "rwd" : mode);
+  }
 }

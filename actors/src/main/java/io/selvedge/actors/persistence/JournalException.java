@@ -9,26 +9,26 @@ import org.jspecify.annotations.Nullable;
  * the fix.
  */
 public final class JournalException extends Exception {
-    private final boolean inUse;
+  private final boolean inUse;
 
-    JournalException(String message, @Nullable Throwable cause, boolean inUse) {
-        super(message, cause);
-        this.inUse = inUse;
-    }
+  JournalException(String message, @Nullable Throwable cause, boolean inUse) {
+    super(message, cause);
+    this.inUse = inUse;
+  }
 
-    JournalException(String message, @Nullable Throwable cause) {
-        this(message, cause, false);
-    }
+  JournalException(String message, @Nullable Throwable cause) {
+    this(message, cause, false);
+  }
 
-    JournalException(String message) {
-        this(message, null);
-    }
+  JournalException(String message) {
+    this(message, null);
+  }
 
-    /**
-     * Returns whether another running node is using the journal, in which case a retry succeeds
-     * after that node stops.
-     */
-    public boolean isInUse() {
-        return inUse;
-    }
+  /**
+   * Returns whether another running node is using the journal, in which case a retry succeeds after
+   * that node stops.
+   */
+  public boolean isInUse() {
+    return inUse;
+  }
 }

@@ -12,30 +12,30 @@ import java.sql.SQLException;
  * commit together.
  */
 public final class ProjectionJdbcSession implements JdbcSession {
-    private final Connection connection;
+  private final Connection connection;
 
-    ProjectionJdbcSession(Connection connection) throws SQLException {
-        this.connection = connection;
-        connection.setAutoCommit(false);
-    }
+  ProjectionJdbcSession(Connection connection) throws SQLException {
+    this.connection = connection;
+    connection.setAutoCommit(false);
+  }
 
-    @Override
-    public <R> R withConnection(Function<Connection, R> use) throws Exception {
-        return use.apply(connection);
-    }
+  @Override
+  public <R> R withConnection(Function<Connection, R> use) throws Exception {
+    return use.apply(connection);
+  }
 
-    @Override
-    public void commit() throws SQLException {
-        connection.commit();
-    }
+  @Override
+  public void commit() throws SQLException {
+    connection.commit();
+  }
 
-    @Override
-    public void rollback() throws SQLException {
-        connection.rollback();
-    }
+  @Override
+  public void rollback() throws SQLException {
+    connection.rollback();
+  }
 
-    @Override
-    public void close() throws SQLException {
-        connection.close();
-    }
+  @Override
+  public void close() throws SQLException {
+    connection.close();
+  }
 }

@@ -13,30 +13,29 @@ import java.util.stream.IntStream;
  * Akka's native slices.
  */
 public record ProjectionSlice(int number) {
-    /**
-     * The number of partitions (slices) into which the events of each entity kind are divided. It
-     * must never change. Each journaled event is tagged with its partition, so a different number
-     * would spread one entity's old and new events over different partitions.
-     */
-    public static final int COUNT = 4;
+  /**
+   * The number of partitions (slices) into which the events of each entity kind are divided. It
+   * must never change. Each journaled event is tagged with its partition, so a different number
+   * would spread one entity's old and new events over different partitions.
+   */
+  public static final int COUNT = 4;
 
-    public ProjectionSlice {
-        if (number < 0 || number >= COUNT) {
-            throw new IllegalArgumentException(
-                    "the slice number must be between 0 and " + (COUNT - 1));
-        }
+  public ProjectionSlice {
+    if (number < 0 || number >= COUNT) {
+      throw new IllegalArgumentException("the slice number must be between 0 and " + (COUNT - 1));
     }
+  }
 
-    public static ProjectionSlice of(PersistenceId entity) {
-        return new ProjectionSlice(Math.floorMod(entity.id().hashCode(), COUNT));
-    }
+  public static ProjectionSlice of(PersistenceId entity) {
+    return new ProjectionSlice(Math.floorMod(entity.id().hashCode(), COUNT));
+  }
 
-    public static List<ProjectionSlice> all() {
-        return IntStream.range(0, COUNT).mapToObj(ProjectionSlice::new).toList();
-    }
+  public static List<ProjectionSlice> all() {
+    return IntStream.range(0, COUNT).mapToObj(ProjectionSlice::new).toList();
+  }
 
-    /** Returns the event tag for an entity kind in this slice, such as {@code Node-3}. */
-    public String tag(String kind) {
-        return kind + "-" + number;
-    }
+  /** Returns the event tag for an entity kind in this slice, such as {@code Node-3}. */
+  public String tag(String kind) {
+    return kind + "-" + number;
+  }
 }

@@ -16,17 +16,16 @@ import org.pcollections.TreePMap;
  * @param staged the records that wait for a commit, by the hexadecimal form of their digests
  */
 public record PolicyEntityState(
-        long revision,
-        PublishedRecordVersions published,
-        PSortedMap<String, Bytes> digests,
-        PSortedMap<String, UnsignedRecord> staged) {
-    static final PolicyEntityState EMPTY =
-            new PolicyEntityState(
-                    0, PublishedRecordVersions.EMPTY, TreePMap.empty(), TreePMap.empty());
+    long revision,
+    PublishedRecordVersions published,
+    PSortedMap<String, Bytes> digests,
+    PSortedMap<String, UnsignedRecord> staged) {
+  static final PolicyEntityState EMPTY =
+      new PolicyEntityState(0, PublishedRecordVersions.EMPTY, TreePMap.empty(), TreePMap.empty());
 
-    /** Returns the next revision, which has no staged records. */
-    PolicyEntityState next(
-            PublishedRecordVersions nextPublished, PSortedMap<String, Bytes> nextDigests) {
-        return new PolicyEntityState(revision + 1, nextPublished, nextDigests, TreePMap.empty());
-    }
+  /** Returns the next revision, which has no staged records. */
+  PolicyEntityState next(
+      PublishedRecordVersions nextPublished, PSortedMap<String, Bytes> nextDigests) {
+    return new PolicyEntityState(revision + 1, nextPublished, nextDigests, TreePMap.empty());
+  }
 }

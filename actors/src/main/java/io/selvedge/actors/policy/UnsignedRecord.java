@@ -21,25 +21,25 @@ import java.nio.charset.StandardCharsets;
  * @param digest identifies the record and its content; a record is signed again if it changes
  */
 public record UnsignedRecord(Scope scope, int type, Subject subject, Bytes payload, Bytes digest) {
-    public static UnsignedRecord of(Scope scope, Subject subject, Payload payload) {
-        var encoded = RecordCodec.payload(payload);
-        var digest = Digests.sha256();
-        digest.update(
-                "%s %d %s\n"
-                        .formatted(scope, payload.type().number(), subject)
-                        .getBytes(StandardCharsets.UTF_8));
-        digest.update(encoded.toArray());
-        return new UnsignedRecord(
-                scope, payload.type().number(), subject, encoded, Sha256.truncated(digest));
-    }
+  public static UnsignedRecord of(Scope scope, Subject subject, Payload payload) {
+    var encoded = RecordCodec.payload(payload);
+    var digest = Digests.sha256();
+    digest.update(
+        "%s %d %s\n"
+            .formatted(scope, payload.type().number(), subject)
+            .getBytes(StandardCharsets.UTF_8));
+    digest.update(encoded.toArray());
+    return new UnsignedRecord(
+        scope, payload.type().number(), subject, encoded, Sha256.truncated(digest));
+  }
 
-    /** Returns a copy with the same digest and a payload that differs only in its timestamp. */
-    public UnsignedRecord stamped(Payload stamped) {
-        return new UnsignedRecord(scope, type, subject, RecordCodec.payload(stamped), digest);
-    }
+  /** Returns a copy with the same digest and a payload that differs only in its timestamp. */
+  public UnsignedRecord stamped(Payload stamped) {
+    return new UnsignedRecord(scope, type, subject, RecordCodec.payload(stamped), digest);
+  }
 
-    /** Returns the key under which the entity stores the record. */
-    public String key() {
-        return PublishedRecordVersions.key(new RecordType(type), subject);
-    }
+  /** Returns the key under which the entity stores the record. */
+  public String key() {
+    return PublishedRecordVersions.key(new RecordType(type), subject);
+  }
 }

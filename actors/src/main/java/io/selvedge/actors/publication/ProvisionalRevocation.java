@@ -17,31 +17,23 @@ import io.selvedge.replication.record.Signer;
  * lower than any that an entity uses, so the Node entity's revocation later replaces it.
  */
 public final class ProvisionalRevocation {
-    private static final RecordVersion VERSION = new RecordVersion(0, 0);
+  private static final RecordVersion VERSION = new RecordVersion(0, 0);
 
-    private ProvisionalRevocation() {}
+  private ProvisionalRevocation() {}
 
-    /** Revokes the key in a node's grant. Every cloud node produces the same bytes. */
-    public static SignedRecord sign(Signer authority, Subject node, NodeGrant grant) {
-        var owner =
-                new Revocation.RevokedKeyOwner(
-                        node, grant.name(), grant.fabricAddress(), grant.ikeKey());
-        var key =
-                new Subject(
-                        node.cluster(), RecordBatchBuilder.KEY_PREFIX + grant.recordKey().hex());
-        return authority.sign(
-                new RecordHeader(
-                        RecordType.REVOCATION,
-                        key,
-                        authority.key(),
-                        new Scope.Fabric(),
-                        VERSION,
-                        0),
-                Revocation.ofNode(grant.recordKey(), owner));
-    }
+  /** Revokes the key in a node's grant. Every cloud node produces the same bytes. */
+  public static SignedRecord sign(Signer authority, Subject node, NodeGrant grant) {
+    var owner =
+        new Revocation.RevokedKeyOwner(node, grant.name(), grant.fabricAddress(), grant.ikeKey());
+    var key = new Subject(node.cluster(), RecordBatchBuilder.KEY_PREFIX + grant.recordKey().hex());
+    return authority.sign(
+        new RecordHeader(
+            RecordType.REVOCATION, key, authority.key(), new Scope.Fabric(), VERSION, 0),
+        Revocation.ofNode(grant.recordKey(), owner));
+  }
 
-    /** Returns whether a record is a provisional revocation. */
-    public static boolean matches(RecordHeader header) {
-        return header.type().equals(RecordType.REVOCATION) && header.version().equals(VERSION);
-    }
+  /** Returns whether a record is a provisional revocation. */
+  public static boolean matches(RecordHeader header) {
+    return header.type().equals(RecordType.REVOCATION) && header.version().equals(VERSION);
+  }
 }

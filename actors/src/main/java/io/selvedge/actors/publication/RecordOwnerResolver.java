@@ -32,101 +32,96 @@ import org.jspecify.annotations.Nullable;
  * policies have their own entities in every scope.
  */
 public final class RecordOwnerResolver {
-    private final String cluster;
-    private final Function<RecordPublicKey, Optional<Subject>> holders;
+  private final String cluster;
+  private final Function<RecordPublicKey, Optional<Subject>> holders;
 
-    /**
-     * Creates a mapping that assigns each revocation to the node that owned the revoked key.
-     *
-     * @param holders returns the node that a key was ever granted to, if any
-     */
-    public RecordOwnerResolver(
-            String cluster, Function<RecordPublicKey, Optional<Subject>> holders) {
-        this.cluster = cluster;
-        this.holders = holders;
-    }
+  /**
+   * Creates a mapping that assigns each revocation to the node that owned the revoked key.
+   *
+   * @param holders returns the node that a key was ever granted to, if any
+   */
+  public RecordOwnerResolver(String cluster, Function<RecordPublicKey, Optional<Subject>> holders) {
+    this.cluster = cluster;
+    this.holders = holders;
+  }
 
-    /**
-     * Creates a mapping for an authority that lost its journal and therefore knows no key owners.
-     * All revocations are assigned to the Fabric entity.
-     */
-    public RecordOwnerResolver(String cluster) {
-        this(cluster, _ -> Optional.empty());
-    }
+  /**
+   * Creates a mapping for an authority that lost its journal and therefore knows no key owners. All
+   * revocations are assigned to the Fabric entity.
+   */
+  public RecordOwnerResolver(String cluster) {
+    this(cluster, _ -> Optional.empty());
+  }
 
-    /** Returns the ID of the entity that publishes an admission, a membership or a profile. */
-    public static String membershipId(String cluster, Payload payload) {
-        return Objects.requireNonNull(
-                membershipOf(payload.type(), membershipSubject(cluster, payload)));
-    }
+  /** Returns the ID of the entity that publishes an admission, a membership or a profile. */
+  public static String membershipId(String cluster, Payload payload) {
+    return Objects.requireNonNull(
+        membershipOf(payload.type(), membershipSubject(cluster, payload)));
+  }
 
-    /**
-     * Returns the subject under which a cluster publishes an admission, its membership or its
-     * profile.
-     */
-    public static Subject membershipSubject(String cluster, Payload payload) {
-        return switch (payload) {
-            case ClusterSetAdmission admission ->
-                    ClusterSetAdmission.subject(cluster, admission.name());
-            case MemberClusterProfile _ -> MemberClusterProfile.subject(cluster);
-            default -> new Subject(cluster, "membership");
-        };
-    }
+  /**
+   * Returns the subject under which a cluster publishes an admission, its membership or its
+   * profile.
+   */
+  public static Subject membershipSubject(String cluster, Payload payload) {
+    return switch (payload) {
+      case ClusterSetAdmission admission -> ClusterSetAdmission.subject(cluster, admission.name());
+      case MemberClusterProfile _ -> MemberClusterProfile.subject(cluster);
+      default -> new Subject(cluster, "membership");
+    };
+  }
 
-    /**
-     * Returns the ID of the membership entity that owns a record, or null for other record types.
-     * The admission of another cluster has that cluster's name as its ID. The records about this
-     * cluster have IDs such as {@code beijing/profile}, because its name identifies the Fabric.
-     */
-    private static @Nullable String membershipOf(RecordType type, Subject subject) {
-        if (type.equals(RecordType.CLUSTER_ADMISSION)) {
-            var admitted = subject.uid().substring(subject.uid().indexOf(':') + 1);
-            return admitted.equals(subject.cluster()) ? admitted + "/admission" : admitted;
-        }
-        return type.equals(RecordType.CLUSTER_MEMBERSHIP) || type.equals(RecordType.CLUSTER_PROFILE)
-                ? subject.toString()
-                : null;
+  /**
+   * Returns the ID of the membership entity that owns a record, or null for other record types. The
+   * admission of another cluster has that cluster's name as its ID. The records about this cluster
+   * have IDs such as {@code beijing/profile}, because its name identifies the Fabric.
+   */
+  private static @Nullable String membershipOf(RecordType type, Subject subject) {
+    if (type.equals(RecordType.CLUSTER_ADMISSION)) {
+      var admitted = subject.uid().substring(subject.uid().indexOf(':') + 1);
+      return admitted.equals(subject.cluster()) ? admitted + "/admission" : admitted;
     }
+    return type.equals(RecordType.CLUSTER_MEMBERSHIP) || type.equals(RecordType.CLUSTER_PROFILE)
+        ? subject.toString()
+        : null;
+  }
 
-    public EntityId of(RecordSlot slot) {
-        var membership = membershipOf(slot.type(), slot.subject());
-        if (membership != null) {
-            return new EntityId(EntityKind.MEMBERSHIP, membership);
-        }
-        if (slot.type().isPolicy()) {
-            return slot.scope() instanceof Scope.OfNode(var node)
-                    ? PolicyEntityIds.podsOf(node)
-                    : PolicyEntityIds.SNAPSHOT;
-        }
-        return switch (slot.scope()) {
-            case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
-            case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
-            case Scope.OfService(var name) ->
-                    new EntityId(
-                            EntityKind.SERVICE,
-                            Objects.requireNonNullElse(
-                                    ServiceRecordSplitter.of(slot.subject()), name));
-            case Scope.Fabric() ->
-                    revoked(slot)
-                            .flatMap(holders)
-                            .map(node -> new EntityId(EntityKind.NODE, node.toString()))
-                            .orElse(new EntityId(EntityKind.FABRIC, cluster));
-            case Scope.Site _, Scope.ClusterSet _, Scope.OfMemberCluster _, Scope.OfExports _ ->
-                    new EntityId(EntityKind.FABRIC, cluster);
-        };
+  public EntityId of(RecordSlot slot) {
+    var membership = membershipOf(slot.type(), slot.subject());
+    if (membership != null) {
+      return new EntityId(EntityKind.MEMBERSHIP, membership);
     }
+    if (slot.type().isPolicy()) {
+      return slot.scope() instanceof Scope.OfNode(var node)
+          ? PolicyEntityIds.podsOf(node)
+          : PolicyEntityIds.SNAPSHOT;
+    }
+    return switch (slot.scope()) {
+      case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
+      case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
+      case Scope.OfService(var name) ->
+          new EntityId(
+              EntityKind.SERVICE,
+              Objects.requireNonNullElse(ServiceRecordSplitter.of(slot.subject()), name));
+      case Scope.Fabric() ->
+          revoked(slot)
+              .flatMap(holders)
+              .map(node -> new EntityId(EntityKind.NODE, node.toString()))
+              .orElse(new EntityId(EntityKind.FABRIC, cluster));
+      case Scope.Site _, Scope.ClusterSet _, Scope.OfMemberCluster _, Scope.OfExports _ ->
+          new EntityId(EntityKind.FABRIC, cluster);
+    };
+  }
 
-    /**
-     * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and
-     * otherwise empty.
-     */
-    public static Optional<RecordPublicKey> revoked(RecordSlot slot) {
-        String uid = slot.subject().uid();
-        return slot.type().equals(RecordType.REVOCATION)
-                        && uid.startsWith(RecordBatchBuilder.KEY_PREFIX)
-                ? Optional.of(
-                        RecordPublicKey.ofHex(
-                                uid.substring(RecordBatchBuilder.KEY_PREFIX.length())))
-                : Optional.empty();
-    }
+  /**
+   * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and
+   * otherwise empty.
+   */
+  public static Optional<RecordPublicKey> revoked(RecordSlot slot) {
+    String uid = slot.subject().uid();
+    return slot.type().equals(RecordType.REVOCATION)
+            && uid.startsWith(RecordBatchBuilder.KEY_PREFIX)
+        ? Optional.of(RecordPublicKey.ofHex(uid.substring(RecordBatchBuilder.KEY_PREFIX.length())))
+        : Optional.empty();
+  }
 }

@@ -20,45 +20,44 @@ import java.util.Optional;
  * record versions), so that no version number is reused.
  */
 public final class RecordRecovery {
-    private RecordRecovery() {}
+  private RecordRecovery() {}
 
-    /**
-     * Returns those records collected from nodes that were signed by the authority and are missing
-     * from the journal. Several versions of the same record are returned in ascending order.
-     */
-    public static List<SignedRecord> missingRecords(
-            RecordPublicKey authority,
-            PublishedRecordVersions published,
-            Collection<SignedRecord> found) {
-        var missing = new ArrayList<SignedRecord>();
-        var known = published;
-        for (var record : found) {
-            if (record.writer().equals(authority)
-                    && !ProvisionalRevocation.matches(record.header())
-                    && known.lacks(record)) {
-                missing.add(record);
-                known = known.recovered(record);
-            }
-        }
-        return missing;
+  /**
+   * Returns those records collected from nodes that were signed by the authority and are missing
+   * from the journal. Several versions of the same record are returned in ascending order.
+   */
+  public static List<SignedRecord> missingRecords(
+      RecordPublicKey authority,
+      PublishedRecordVersions published,
+      Collection<SignedRecord> found) {
+    var missing = new ArrayList<SignedRecord>();
+    var known = published;
+    for (var record : found) {
+      if (record.writer().equals(authority)
+          && !ProvisionalRevocation.matches(record.header())
+          && known.lacks(record)) {
+        missing.add(record);
+        known = known.recovered(record);
+      }
     }
+    return missing;
+  }
 
-    /**
-     * Returns the command that notifies the Fabric entity that an entity's journal had lost
-     * records. Returns empty if no records were recovered, or once the entity's epoch (the major
-     * part of record versions) exceeds the epoch of the recovered records.
-     */
-    public static Optional<CommandEnvelope> recoveryCommand(
-            String cluster, EntityId entity, PublishedRecordVersions published) {
-        return published.recoveredEpoch() > 0 && published.isStale()
-                ? Optional.of(
-                        new CommandEnvelope(
-                                cluster, new ReportLostRecords(entity, version(published), null)))
-                : Optional.empty();
-    }
+  /**
+   * Returns the command that notifies the Fabric entity that an entity's journal had lost records.
+   * Returns empty if no records were recovered, or once the entity's epoch (the major part of
+   * record versions) exceeds the epoch of the recovered records.
+   */
+  public static Optional<CommandEnvelope> recoveryCommand(
+      String cluster, EntityId entity, PublishedRecordVersions published) {
+    return published.recoveredEpoch() > 0 && published.isStale()
+        ? Optional.of(
+            new CommandEnvelope(cluster, new ReportLostRecords(entity, version(published), null)))
+        : Optional.empty();
+  }
 
-    /** Returns an upper bound for the versions of the recovered records. */
-    public static RecordVersion version(PublishedRecordVersions published) {
-        return new RecordVersion(published.recoveredEpoch(), published.sequence());
-    }
+  /** Returns an upper bound for the versions of the recovered records. */
+  public static RecordVersion version(PublishedRecordVersions published) {
+    return new RecordVersion(published.recoveredEpoch(), published.sequence());
+  }
 }

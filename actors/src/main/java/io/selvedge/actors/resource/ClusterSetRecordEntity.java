@@ -19,53 +19,49 @@ import io.selvedge.replication.record.Signer;
  * cannot be replayed.
  */
 public final class ClusterSetRecordEntity extends ResourceEntity {
-    public ClusterSetRecordEntity(String cluster, String name, Signer signer) {
-        super(EntityKind.MEMBERSHIP, cluster, name, signer);
-    }
+  public ClusterSetRecordEntity(String cluster, String name, Signer signer) {
+    super(EntityKind.MEMBERSHIP, cluster, name, signer);
+  }
 
-    @Override
-    RecordBatchBuilder publication(ResourceState state) {
-        // Odd sequence numbers are left to the profiles that are signed for join requests.
-        var last = state.published();
-        var even =
-                new PublishedRecordVersions(
-                        last.epoch(), last.sequence() | 1, last.recoveredEpoch(), last.records());
-        var publication = new RecordBatchBuilder(even, signer, cluster, null);
-        if (state instanceof ResourceState.Active(_, var payload, _)) {
-            publication.publishShared(
-                    scope(payload),
-                    RecordOwnerResolver.membershipSubject(cluster, payload),
-                    payload);
-        }
-        return publication;
+  @Override
+  RecordBatchBuilder publication(ResourceState state) {
+    // Odd sequence numbers are left to the profiles that are signed for join requests.
+    var last = state.published();
+    var even =
+        new PublishedRecordVersions(
+            last.epoch(), last.sequence() | 1, last.recoveredEpoch(), last.records());
+    var publication = new RecordBatchBuilder(even, signer, cluster, null);
+    if (state instanceof ResourceState.Active(_, var payload, _)) {
+      publication.publishShared(
+          scope(payload), RecordOwnerResolver.membershipSubject(cluster, payload), payload);
     }
+    return publication;
+  }
 
-    /**
-     * Excludes the profile of a join request, which does not indicate that the journal lost data.
-     */
-    @Override
-    boolean isOwn(SignedRecord record) {
-        return record.version().sequence() % 2 == 0;
-    }
+  /** Excludes the profile of a join request, which does not indicate that the journal lost data. */
+  @Override
+  boolean isOwn(SignedRecord record) {
+    return record.version().sequence() % 2 == 0;
+  }
 
-    /** Prevents a cloud node with outdated files from undoing a join or a removal. */
-    @Override
-    boolean isStale(Payload desired, Payload current) {
-        return desired instanceof ClusterSetAdmission next
-                && current instanceof ClusterSetAdmission admission
-                && next.precedes(admission);
-    }
+  /** Prevents a cloud node with outdated files from undoing a join or a removal. */
+  @Override
+  boolean isStale(Payload desired, Payload current) {
+    return desired instanceof ClusterSetAdmission next
+        && current instanceof ClusterSetAdmission admission
+        && next.precedes(admission);
+  }
 
-    private Scope scope(Payload payload) {
-        return switch (payload) {
-            case ClusterSetAdmission _ -> new Scope.ClusterSet();
-            case MemberClusterProfile _ -> new Scope.OfMemberCluster(cluster);
-            default -> new Scope.Fabric();
-        };
-    }
+  private Scope scope(Payload payload) {
+    return switch (payload) {
+      case ClusterSetAdmission _ -> new Scope.ClusterSet();
+      case MemberClusterProfile _ -> new Scope.OfMemberCluster(cluster);
+      default -> new Scope.Fabric();
+    };
+  }
 
-    @Override
-    String title() {
-        return "cluster " + name;
-    }
+  @Override
+  String title() {
+    return "cluster " + name;
+  }
 }

@@ -17,51 +17,51 @@ import java.util.TreeSet;
  * may communicate with each other.
  */
 public final class CommunityEntity extends ResourceEntity {
-    /** Keeps a record at a few datagram fragments. A larger Community has several records. */
-    static final int MEMBERS_PER_RECORD = 100;
+  /** Keeps a record at a few datagram fragments. A larger Community has several records. */
+  static final int MEMBERS_PER_RECORD = 100;
 
-    public CommunityEntity(String cluster, String name, Signer signer) {
-        super(EntityKind.COMMUNITY, cluster, name, signer);
-    }
+  public CommunityEntity(String cluster, String name, Signer signer) {
+    super(EntityKind.COMMUNITY, cluster, name, signer);
+  }
 
-    @Override
-    RecordBatchBuilder publication(ResourceState state) {
-        var scope = new Scope.OfCommunity(name);
-        var publication = new RecordBatchBuilder(state.published(), signer, cluster, scope);
-        var members = new TreeSet<Subject>();
-        if (state instanceof ResourceState.Active(_, Community desired, _)) {
-            members.addAll(desired.members());
-        }
-        // A member never moves to another record, because nodes could receive its removal first.
-        var parts = new ArrayList<TreeSet<Subject>>();
-        while (state.published().payload(RecordType.COMMUNITY, subject(parts.size()))
-                instanceof Community part) {
-            parts.add(new TreeSet<>(part.members().stream().filter(members::remove).toList()));
-        }
-        if (!(state instanceof ResourceState.Active)) {
-            // The empty records take effect even if they arrive before the roster that deletes
-            // them.
-            for (int i = 0; i < parts.size(); i++) {
-                publication.publishUnlisted(subject(i), new Community(name, parts.get(i)));
-            }
-            return publication;
-        }
-        for (int i = 0; i == 0 || i < parts.size() || !members.isEmpty(); i++) {
-            var part = i < parts.size() ? parts.get(i) : new TreeSet<Subject>();
-            while (part.size() < MEMBERS_PER_RECORD && !members.isEmpty()) {
-                part.add(members.removeFirst());
-            }
-            publication.publish(subject(i), new Community(name, part));
-        }
-        return publication;
+  @Override
+  RecordBatchBuilder publication(ResourceState state) {
+    var scope = new Scope.OfCommunity(name);
+    var publication = new RecordBatchBuilder(state.published(), signer, cluster, scope);
+    var members = new TreeSet<Subject>();
+    if (state instanceof ResourceState.Active(_, Community desired, _)) {
+      members.addAll(desired.members());
     }
+    // A member never moves to another record, because nodes could receive its removal first.
+    var parts = new ArrayList<TreeSet<Subject>>();
+    while (state.published().payload(RecordType.COMMUNITY, subject(parts.size()))
+        instanceof Community part) {
+      parts.add(new TreeSet<>(part.members().stream().filter(members::remove).toList()));
+    }
+    if (!(state instanceof ResourceState.Active)) {
+      // The empty records take effect even if they arrive before the roster that deletes
+      // them.
+      for (int i = 0; i < parts.size(); i++) {
+        publication.publishUnlisted(subject(i), new Community(name, parts.get(i)));
+      }
+      return publication;
+    }
+    for (int i = 0; i == 0 || i < parts.size() || !members.isEmpty(); i++) {
+      var part = i < parts.size() ? parts.get(i) : new TreeSet<Subject>();
+      while (part.size() < MEMBERS_PER_RECORD && !members.isEmpty()) {
+        part.add(members.removeFirst());
+      }
+      publication.publish(subject(i), new Community(name, part));
+    }
+    return publication;
+  }
 
-    private Subject subject(int part) {
-        return new Subject(cluster, new Scope.OfCommunity(name) + (part == 0 ? "" : ":" + part));
-    }
+  private Subject subject(int part) {
+    return new Subject(cluster, new Scope.OfCommunity(name) + (part == 0 ? "" : ":" + part));
+  }
 
-    @Override
-    String title() {
-        return "Community " + name;
-    }
+  @Override
+  String title() {
+    return "Community " + name;
+  }
 }

@@ -15,34 +15,33 @@ import java.util.List;
 
 /** A command for the entity of a Community, service or cluster membership. */
 public sealed interface ResourceCommand extends EntityCommand {
-    /** Declares the desired state of the Community or Service. */
-    record SetDesiredState(IntentVersion intentVersion, Payload payload)
-            implements ResourceCommand {
-        @Override
-        public EntityKind kind() {
-            return switch (payload) {
-                case Payload.Community _ -> EntityKind.COMMUNITY;
-                case ServiceSpec _ -> EntityKind.SERVICE;
-                case ClusterSetAdmission _, ClusterSetMembership _, MemberClusterProfile _ ->
-                        EntityKind.MEMBERSHIP;
-                default ->
-                        throw new IllegalArgumentException(
-                                "no entity exists for record type " + payload.type());
-            };
-        }
+  /** Declares the desired state of the Community or Service. */
+  record SetDesiredState(IntentVersion intentVersion, Payload payload) implements ResourceCommand {
+    @Override
+    public EntityKind kind() {
+      return switch (payload) {
+        case Payload.Community _ -> EntityKind.COMMUNITY;
+        case ServiceSpec _ -> EntityKind.SERVICE;
+        case ClusterSetAdmission _, ClusterSetMembership _, MemberClusterProfile _ ->
+            EntityKind.MEMBERSHIP;
+        default ->
+            throw new IllegalArgumentException(
+                "no entity exists for record type " + payload.type());
+      };
     }
+  }
 
-    /** Removes a Community or Service that is no longer declared. */
-    record Remove(EntityKind kind, IntentVersion intentVersion) implements ResourceCommand {}
+  /** Removes a Community or Service that is no longer declared. */
+  record Remove(EntityKind kind, IntentVersion intentVersion) implements ResourceCommand {}
 
-    /**
-     * Delivers records that the entity published earlier and that nodes still store, so that the
-     * entity can recover any that its journal has lost.
-     */
-    record RecoverLostRecords(EntityKind kind, List<SignedRecord> records)
-            implements ResourceCommand {
-        public RecoverLostRecords {
-            records = List.copyOf(records);
-        }
+  /**
+   * Delivers records that the entity published earlier and that nodes still store, so that the
+   * entity can recover any that its journal has lost.
+   */
+  record RecoverLostRecords(EntityKind kind, List<SignedRecord> records)
+      implements ResourceCommand {
+    public RecoverLostRecords {
+      records = List.copyOf(records);
     }
+  }
 }

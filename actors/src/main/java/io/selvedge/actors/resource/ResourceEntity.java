@@ -26,145 +26,142 @@ import java.util.Optional;
  * publishes a record whenever the declaration of its resource changes.
  */
 public abstract sealed class ResourceEntity
-        implements Entity<ResourceCommand, ResourceEvent, ResourceState>
-        permits CommunityEntity, ServiceEntity, ClusterSetRecordEntity {
-    private final EntityKind kind;
-    final String cluster;
-    final String name;
-    final Signer signer;
+    implements Entity<ResourceCommand, ResourceEvent, ResourceState>
+    permits CommunityEntity, ServiceEntity, ClusterSetRecordEntity {
+  private final EntityKind kind;
+  final String cluster;
+  final String name;
+  final Signer signer;
 
-    ResourceEntity(EntityKind kind, String cluster, String name, Signer signer) {
-        this.kind = kind;
-        this.cluster = cluster;
-        this.name = name;
-        this.signer = signer;
+  ResourceEntity(EntityKind kind, String cluster, String name, Signer signer) {
+    this.kind = kind;
+    this.cluster = cluster;
+    this.name = name;
+    this.signer = signer;
+  }
+
+  /** Signs the records that the state requires and that are not published yet. */
+  abstract RecordBatchBuilder publication(ResourceState state);
+
+  /** Returns whether this entity may have signed a record that nodes store under its subject. */
+  boolean isOwn(SignedRecord record) {
+    return true;
+  }
+
+  /** Returns whether a declaration is older than the current one, and must be ignored. */
+  boolean isStale(Payload desired, Payload current) {
+    return false;
+  }
+
+  /** Returns the resource's kind and name for use in messages. */
+  abstract String title();
+
+  @Override
+  public ResourceState empty() {
+    return new Unknown(PublishedRecordVersions.EMPTY);
+  }
+
+  @Override
+  public EntityDecision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
+    if (command.kind() != kind) {
+      throw new IllegalArgumentException(
+          "entity %s %s received a command for another kind of entity: %s"
+              .formatted(kind, name, command));
     }
-
-    /** Signs the records that the state requires and that are not published yet. */
-    abstract RecordBatchBuilder publication(ResourceState state);
-
-    /** Returns whether this entity may have signed a record that nodes store under its subject. */
-    boolean isOwn(SignedRecord record) {
-        return true;
-    }
-
-    /** Returns whether a declaration is older than the current one, and must be ignored. */
-    boolean isStale(Payload desired, Payload current) {
-        return false;
-    }
-
-    /** Returns the resource's kind and name for use in messages. */
-    abstract String title();
-
-    @Override
-    public ResourceState empty() {
-        return new Unknown(PublishedRecordVersions.EMPTY);
-    }
-
-    @Override
-    public EntityDecision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
-        if (command.kind() != kind) {
-            throw new IllegalArgumentException(
-                    "entity %s %s received a command for another kind of entity: %s"
-                            .formatted(kind, name, command));
+    var builder = new EntityDecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
+    switch (command) {
+      case ResourceCommand.SetDesiredState(var version, var desired) -> {
+        boolean stale = state instanceof Active(_, var current, _) && isStale(desired, current);
+        if (!stale && isCurrent(state, version) && !isUnchanged(state, version, desired)) {
+          builder.emit(new ResourceEvent.Declared(version, desired));
         }
-        var builder = new EntityDecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
-        switch (command) {
-            case ResourceCommand.SetDesiredState(var version, var desired) -> {
-                boolean stale =
-                        state instanceof Active(_, var current, _) && isStale(desired, current);
-                if (!stale && isCurrent(state, version) && !isUnchanged(state, version, desired)) {
-                    builder.emit(new ResourceEvent.Declared(version, desired));
-                }
-            }
-            case ResourceCommand.Remove(_, var version) -> {
-                if (isCurrent(state, version) && needsRemoval(state, version)) {
-                    builder.emit(new ResourceEvent.Removed(version));
-                }
-            }
-            case ResourceCommand.RecoverLostRecords(_, var records) ->
-                    RecordRecovery.missingRecords(
-                                    signer.key(),
-                                    state.published(),
-                                    records.stream().filter(this::isOwn).toList())
-                            .forEach(record -> builder.emit(new ResourceEvent.Recovered(record)));
+      }
+      case ResourceCommand.Remove(_, var version) -> {
+        if (isCurrent(state, version) && needsRemoval(state, version)) {
+          builder.emit(new ResourceEvent.Removed(version));
         }
-        publish(builder);
-        outstanding(builder.state()).forEach(builder::send);
-        return builder.build();
+      }
+      case ResourceCommand.RecoverLostRecords(_, var records) ->
+          RecordRecovery.missingRecords(
+                  signer.key(), state.published(), records.stream().filter(this::isOwn).toList())
+              .forEach(record -> builder.emit(new ResourceEvent.Recovered(record)));
     }
+    publish(builder);
+    outstanding(builder.state()).forEach(builder::send);
+    return builder.build();
+  }
 
-    @Override
-    public ResourceState evolve(ResourceState state, ResourceEvent event) {
-        var published = state.published();
-        return switch (event) {
-            case ResourceEvent.Declared(var version, var desired) ->
-                    new Active(version, desired, published.inEpoch(version.epoch()));
-            case ResourceEvent.Removed(var version) ->
-                    new Removed(version, published.inEpoch(version.epoch()));
-            case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));
-            case ResourceEvent.Published(var record) -> state.with(published.with(record));
-        };
-    }
+  @Override
+  public ResourceState evolve(ResourceState state, ResourceEvent event) {
+    var published = state.published();
+    return switch (event) {
+      case ResourceEvent.Declared(var version, var desired) ->
+          new Active(version, desired, published.inEpoch(version.epoch()));
+      case ResourceEvent.Removed(var version) ->
+          new Removed(version, published.inEpoch(version.epoch()));
+      case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));
+      case ResourceEvent.Published(var record) -> state.with(published.with(record));
+    };
+  }
 
-    /**
-     * Returns the command to resend after a journal restore, which notifies the Fabric entity that
-     * this entity's journal lost records. The list is empty if nothing was lost or the notification
-     * has taken effect.
-     */
-    @Override
-    public List<CommandEnvelope> outstanding(ResourceState state) {
-        return RecordRecovery.recoveryCommand(cluster, new EntityId(kind, name), state.published())
-                .stream()
-                .toList();
-    }
+  /**
+   * Returns the command to resend after a journal restore, which notifies the Fabric entity that
+   * this entity's journal lost records. The list is empty if nothing was lost or the notification
+   * has taken effect.
+   */
+  @Override
+  public List<CommandEnvelope> outstanding(ResourceState state) {
+    return RecordRecovery.recoveryCommand(cluster, new EntityId(kind, name), state.published())
+        .stream()
+        .toList();
+  }
 
-    @Override
-    public List<SignedRecord> currentRecords(ResourceState state) {
-        return List.copyOf(state.published().all());
-    }
+  @Override
+  public List<SignedRecord> currentRecords(ResourceState state) {
+    return List.copyOf(state.published().all());
+  }
 
-    @Override
-    public Optional<SignedRecord> published(ResourceEvent event) {
-        return event instanceof ResourceEvent.Published(var record)
-                ? Optional.of(record)
-                : Optional.empty();
-    }
+  @Override
+  public Optional<SignedRecord> published(ResourceEvent event) {
+    return event instanceof ResourceEvent.Published(var record)
+        ? Optional.of(record)
+        : Optional.empty();
+  }
 
-    private static boolean isCurrent(ResourceState state, IntentVersion version) {
-        return state.published().accepts(version) && !version.isBefore(state.intentVersion());
-    }
+  private static boolean isCurrent(ResourceState state, IntentVersion version) {
+    return state.published().accepts(version) && !version.isBefore(state.intentVersion());
+  }
 
-    private static boolean isUnchanged(
-            ResourceState state, IntentVersion version, Payload desired) {
-        return state instanceof Active(var since, var current, _)
-                && current.equals(desired)
-                && since.epoch() == version.epoch();
-    }
+  private static boolean isUnchanged(ResourceState state, IntentVersion version, Payload desired) {
+    return state instanceof Active(var since, var current, _)
+        && current.equals(desired)
+        && since.epoch() == version.epoch();
+  }
 
-    /**
-     * Returns whether a removal must be journaled. A resource that was never declared needs no
-     * removal, unless records of it were recovered from the fabric.
-     */
-    private static boolean needsRemoval(ResourceState state, IntentVersion version) {
-        return switch (state) {
-            case Unknown(var published) -> !published.records().isEmpty();
-            case Active _ -> true;
-            case Removed removed -> removed.intentVersion().epoch() < version.epoch();
-        };
-    }
+  /**
+   * Returns whether a removal must be journaled. A resource that was never declared needs no
+   * removal, unless records of it were recovered from the fabric.
+   */
+  private static boolean needsRemoval(ResourceState state, IntentVersion version) {
+    return switch (state) {
+      case Unknown(var published) -> !published.records().isEmpty();
+      case Active _ -> true;
+      case Removed removed -> removed.intentVersion().epoch() < version.epoch();
+    };
+  }
 
-    private void publish(EntityDecisionBuilder<ResourceEvent, ResourceState> builder) {
-        if (builder.state() instanceof Unknown) {
-            return;
-        }
-        var publication = publication(builder.state());
-        publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
-        publication
-                .problems()
-                .forEach(problem ->
-                        builder.warn(
-                                problem.withPrefix(title() + " was not updated: ")
-                                        .withSubject(new EntityId(kind, name).problemSubject())));
+  private void publish(EntityDecisionBuilder<ResourceEvent, ResourceState> builder) {
+    if (builder.state() instanceof Unknown) {
+      return;
     }
+    var publication = publication(builder.state());
+    publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
+    publication
+        .problems()
+        .forEach(problem ->
+            builder.warn(
+                problem
+                    .withPrefix(title() + " was not updated: ")
+                    .withSubject(new EntityId(kind, name).problemSubject())));
+  }
 }

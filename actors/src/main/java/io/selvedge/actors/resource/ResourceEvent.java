@@ -11,15 +11,15 @@ import io.selvedge.replication.record.SignedRecord;
  * journal.
  */
 public sealed interface ResourceEvent {
-    /** The Community or service was declared, or its desired state changed. */
-    record Declared(IntentVersion intentVersion, Payload payload) implements ResourceEvent {}
+  /** The Community or service was declared, or its desired state changed. */
+  record Declared(IntentVersion intentVersion, Payload payload) implements ResourceEvent {}
 
-    /** The Community or Service was removed from the desired state. */
-    record Removed(IntentVersion intentVersion) implements ResourceEvent {}
+  /** The Community or Service was removed from the desired state. */
+  record Removed(IntentVersion intentVersion) implements ResourceEvent {}
 
-    /** A record that was missing from a restored journal was recovered from the fabric. */
-    record Recovered(SignedRecord record) implements ResourceEvent {}
+  /** A record that was missing from a restored journal was recovered from the fabric. */
+  record Recovered(SignedRecord record) implements ResourceEvent {}
 
-    /** The entity signed a record and published it to the fabric. */
-    record Published(SignedRecord record) implements ResourceEvent {}
+  /** The entity signed a record and published it to the fabric. */
+  record Published(SignedRecord record) implements ResourceEvent {}
 }

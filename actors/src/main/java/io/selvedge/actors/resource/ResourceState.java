@@ -11,43 +11,43 @@ import io.selvedge.model.Payload;
  * snapshots.
  */
 public sealed interface ResourceState {
-    IntentVersion intentVersion();
+  IntentVersion intentVersion();
 
-    PublishedRecordVersions published();
+  PublishedRecordVersions published();
 
-    ResourceState with(PublishedRecordVersions published);
+  ResourceState with(PublishedRecordVersions published);
 
-    /**
-     * The state of a resource that has never been declared, although records of it may have been
-     * recovered.
-     */
-    record Unknown(PublishedRecordVersions published) implements ResourceState {
-        @Override
-        public IntentVersion intentVersion() {
-            return IntentVersion.NONE;
-        }
-
-        @Override
-        public ResourceState with(PublishedRecordVersions next) {
-            return new Unknown(next);
-        }
+  /**
+   * The state of a resource that has never been declared, although records of it may have been
+   * recovered.
+   */
+  record Unknown(PublishedRecordVersions published) implements ResourceState {
+    @Override
+    public IntentVersion intentVersion() {
+      return IntentVersion.NONE;
     }
 
-    /** The state of a resource that is currently declared. */
-    record Active(IntentVersion intentVersion, Payload payload, PublishedRecordVersions published)
-            implements ResourceState {
-        @Override
-        public ResourceState with(PublishedRecordVersions next) {
-            return new Active(intentVersion, payload, next);
-        }
+    @Override
+    public ResourceState with(PublishedRecordVersions next) {
+      return new Unknown(next);
     }
+  }
 
-    /** The state of a resource that has been removed from the fabric. */
-    record Removed(IntentVersion intentVersion, PublishedRecordVersions published)
-            implements ResourceState {
-        @Override
-        public ResourceState with(PublishedRecordVersions next) {
-            return new Removed(intentVersion, next);
-        }
+  /** The state of a resource that is currently declared. */
+  record Active(IntentVersion intentVersion, Payload payload, PublishedRecordVersions published)
+      implements ResourceState {
+    @Override
+    public ResourceState with(PublishedRecordVersions next) {
+      return new Active(intentVersion, payload, next);
     }
+  }
+
+  /** The state of a resource that has been removed from the fabric. */
+  record Removed(IntentVersion intentVersion, PublishedRecordVersions published)
+      implements ResourceState {
+    @Override
+    public ResourceState with(PublishedRecordVersions next) {
+      return new Removed(intentVersion, next);
+    }
+  }
 }

@@ -19,28 +19,26 @@ import io.selvedge.replication.record.Signer;
  * empty record, which remains in the shard.
  */
 public final class ServiceEntity extends ResourceEntity {
-    public ServiceEntity(String cluster, String name, Signer signer) {
-        super(EntityKind.SERVICE, cluster, name, signer);
-    }
+  public ServiceEntity(String cluster, String name, Signer signer) {
+    super(EntityKind.SERVICE, cluster, name, signer);
+  }
 
-    @Override
-    RecordBatchBuilder publication(ResourceState state) {
-        var publication = new RecordBatchBuilder(state.published(), signer, cluster, null);
-        var subject = ServiceRecordSplitter.subject(cluster, name);
-        if (state instanceof ResourceState.Active desired) {
-            publication.publishShared(Scope.OfService.of(name), subject, desired.payload());
-        } else if (state.published().payload(RecordType.SERVICE_SPEC, subject)
-                instanceof ServiceSpec last) {
-            publication.publishShared(
-                    Scope.OfService.of(name),
-                    subject,
-                    ServiceSpec.tombstone(last.namespace(), last.name()));
-        }
-        return publication;
+  @Override
+  RecordBatchBuilder publication(ResourceState state) {
+    var publication = new RecordBatchBuilder(state.published(), signer, cluster, null);
+    var subject = ServiceRecordSplitter.subject(cluster, name);
+    if (state instanceof ResourceState.Active desired) {
+      publication.publishShared(Scope.OfService.of(name), subject, desired.payload());
+    } else if (state.published().payload(RecordType.SERVICE_SPEC, subject)
+        instanceof ServiceSpec last) {
+      publication.publishShared(
+          Scope.OfService.of(name), subject, ServiceSpec.tombstone(last.namespace(), last.name()));
     }
+    return publication;
+  }
 
-    @Override
-    String title() {
-        return "Service " + ServiceRecordSplitter.serviceOf(name);
-    }
+  @Override
+  String title() {
+    return "Service " + ServiceRecordSplitter.serviceOf(name);
+  }
 }

@@ -25,64 +25,62 @@ import java.util.TreeSet;
  * write.
  */
 public final class EventRowCodec {
-    private final Serialization serialization;
+  private final Serialization serialization;
 
-    public EventRowCodec(ActorSystem system) {
-        this.serialization = SerializationExtension.get(system);
-    }
+  public EventRowCodec(ActorSystem system) {
+    this.serialization = SerializationExtension.get(system);
+  }
 
-    /** Returns the configuration of a local actor system that is used only to serialize events. */
-    public static Config settings() {
-        return ConfigFactory.parseString("akka.actor.provider = local, akka.loglevel = WARNING")
-                .withFallback(JournalJacksonModule.settings())
-                .withFallback(ConfigFactory.load())
-                .resolve();
-    }
+  /** Returns the configuration of a local actor system that is used only to serialize events. */
+  public static Config settings() {
+    return ConfigFactory.parseString("akka.actor.provider = local, akka.loglevel = WARNING")
+        .withFallback(JournalJacksonModule.settings())
+        .withFallback(ConfigFactory.load())
+        .resolve();
+  }
 
-    /**
-     * Converts an event history to the rows of a new journal, numbering each entity's events from
-     * 1.
-     */
-    public List<BackupRow> rows(List<JournaledEvent> history, Instant at, String writer) {
-        var numbers = new HashMap<EntityId, Long>();
-        var rows = new ArrayList<BackupRow>();
-        for (var each : history) {
-            rows.add(row(each, numbers.merge(each.entity(), 1L, Long::sum), at, writer));
-        }
-        return rows;
+  /**
+   * Converts an event history to the rows of a new journal, numbering each entity's events from 1.
+   */
+  public List<BackupRow> rows(List<JournaledEvent> history, Instant at, String writer) {
+    var numbers = new HashMap<EntityId, Long>();
+    var rows = new ArrayList<BackupRow>();
+    for (var each : history) {
+      rows.add(row(each, numbers.merge(each.entity(), 1L, Long::sum), at, writer));
     }
+    return rows;
+  }
 
-    /** Converts one event to a journal row with the given sequence number. */
-    BackupRow row(JournaledEvent journaled, long number, Instant at, String writer) {
-        var entity = journaled.entity();
-        return new BackupRow.Event(
-                PersistenceIds.of(entity).id(),
-                number,
-                false,
-                writer,
-                at.toEpochMilli(),
-                "",
-                new TreeSet<>(PersistenceIds.tags(entity)),
-                content(journaled.event()),
-                null);
-    }
+  /** Converts one event to a journal row with the given sequence number. */
+  BackupRow row(JournaledEvent journaled, long number, Instant at, String writer) {
+    var entity = journaled.entity();
+    return new BackupRow.Event(
+        PersistenceIds.of(entity).id(),
+        number,
+        false,
+        writer,
+        at.toEpochMilli(),
+        "",
+        new TreeSet<>(PersistenceIds.tags(entity)),
+        content(journaled.event()),
+        null);
+  }
 
-    /** Deserializes the entity event in a journal row. */
-    public JournaledEvent journaled(BackupRow.Event row) {
-        var content = row.content();
-        var event =
-                serialization
-                        .deserialize(
-                                content.bytes().toArray(), content.serializer(), content.manifest())
-                        .get();
-        return new JournaledEvent(PersistenceIds.of(row.entity()), event);
-    }
+  /** Deserializes the entity event in a journal row. */
+  public JournaledEvent journaled(BackupRow.Event row) {
+    var content = row.content();
+    var event =
+        serialization
+            .deserialize(content.bytes().toArray(), content.serializer(), content.manifest())
+            .get();
+    return new JournaledEvent(PersistenceIds.of(row.entity()), event);
+  }
 
-    private SerializedPayload content(Object event) {
-        var serializer = serialization.findSerializerFor(event);
-        return new SerializedPayload(
-                serializer.identifier(),
-                Serializers.manifestFor(serializer, event),
-                Bytes.of(serializer.toBinary(event)));
-    }
+  private SerializedPayload content(Object event) {
+    var serializer = serialization.findSerializerFor(event);
+    return new SerializedPayload(
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, event),
+        Bytes.of(serializer.toBinary(event)));
+  }
 }

@@ -66,165 +66,164 @@ import java.util.function.Function;
  * akka.serialization.jackson.jackson-modules}.
  */
 public final class JournalJacksonModule extends SimpleModule {
-    /** The types whose JSON names their class. No other class can be selected by such a name. */
-    private static final List<Class<?>> POLYMORPHIC_TYPES =
-            List.of(
-                    FabricCommand.class,
-                    FabricEvent.class,
-                    NodeCommand.class,
-                    NodeEvent.class,
-                    TunnelCommand.class,
-                    TunnelEvent.class,
-                    SiteCommand.class,
-                    SiteEvent.class,
-                    ResourceCommand.class,
-                    ResourceEvent.class,
-                    PolicyCommand.class,
-                    PolicyEntityEvent.class,
-                    PublishedRecords.class,
-                    PublishedRecords.PageQuery.class,
-                    FabricInventorySnapshot.class,
-                    FabricInventorySnapshot.PageQuery.class,
-                    KeyOwnerIndex.class,
-                    KeyOwnerIndex.OwnerQuery.class,
-                    PolicyDigests.class,
-                    PolicyDigests.PageQuery.class,
-                    Payload.class,
-                    Report.class,
-                    ReportAck.class);
+  /** The types whose JSON names their class. No other class can be selected by such a name. */
+  private static final List<Class<?>> POLYMORPHIC_TYPES =
+      List.of(
+          FabricCommand.class,
+          FabricEvent.class,
+          NodeCommand.class,
+          NodeEvent.class,
+          TunnelCommand.class,
+          TunnelEvent.class,
+          SiteCommand.class,
+          SiteEvent.class,
+          ResourceCommand.class,
+          ResourceEvent.class,
+          PolicyCommand.class,
+          PolicyEntityEvent.class,
+          PublishedRecords.class,
+          PublishedRecords.PageQuery.class,
+          FabricInventorySnapshot.class,
+          FabricInventorySnapshot.PageQuery.class,
+          KeyOwnerIndex.class,
+          KeyOwnerIndex.OwnerQuery.class,
+          PolicyDigests.class,
+          PolicyDigests.PageQuery.class,
+          Payload.class,
+          Report.class,
+          ReportAck.class);
 
-    /** A mix-in that writes the name of the class. */
-    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-    private interface TypeNameMixin {}
+  /** A mix-in that writes the name of the class. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+  private interface TypeNameMixin {}
 
-    /** A mix-in that omits the empty attributes of a pod, because pods appear in many events. */
-    @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    interface PodAttributesMixin {
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        String zone();
+  /** A mix-in that omits the empty attributes of a pod, because pods appear in many events. */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  interface PodAttributesMixin {
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    String zone();
 
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        String hostname();
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    String hostname();
 
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> forNodes();
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    List<String> forNodes();
 
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> forZones();
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    List<String> forZones();
 
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        SortedMap<String, Integer> targets();
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    SortedMap<String, Integer> targets();
 
-        @JsonSetter(nulls = Nulls.AS_EMPTY)
-        SortedSet<ServiceSpec.EndpointFlag> flags();
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    SortedSet<ServiceSpec.EndpointFlag> flags();
+  }
+
+  public JournalJacksonModule() {
+    super("selvedge-journal");
+    text(Bytes.class, Bytes::ofHex);
+    text(Cidr.class, Cidr::parse);
+    text(IpAddress.class, IpAddress::parse);
+    text(RecordPublicKey.class, RecordPublicKey::ofHex);
+    text(IkeKey.class, IkeKey::ofHex);
+    text(Scope.class, Scope::parse);
+    text(Subject.class, Subject::parse);
+    text(RecordVersion.class, JournalJacksonModule::version);
+    text(Role.class, name -> Role.valueOf(name.toUpperCase(Locale.ROOT)));
+    text(ReportId.class, ReportId::parse);
+    text(HybridTimestamp.class, HybridTimestamp::parse);
+    addSerializer(new RecordSerializer());
+    addDeserializer(SignedRecord.class, new RecordDeserializer());
+  }
+
+  /**
+   * Returns the Akka configuration that an actor system needs to serialize the events and states of
+   * entities.
+   */
+  public static Config settings() {
+    return ConfigFactory.parseResources("entities.conf")
+        .resolveWith(ConfigFactory.defaultReference());
+  }
+
+  @Override
+  public void setupModule(SetupContext context) {
+    super.setupModule(context);
+    context.addDeserializers(new SortedMapDeserializers());
+    context.setMixInAnnotations(ServiceSpec.PodAttributes.class, PodAttributesMixin.class);
+    for (var type : List.of(EntityCommand.class, EntityQuery.class, QueryResult.class)) {
+      context.setMixInAnnotations(type, TypeNameMixin.class);
     }
-
-    public JournalJacksonModule() {
-        super("selvedge-journal");
-        text(Bytes.class, Bytes::ofHex);
-        text(Cidr.class, Cidr::parse);
-        text(IpAddress.class, IpAddress::parse);
-        text(RecordPublicKey.class, RecordPublicKey::ofHex);
-        text(IkeKey.class, IkeKey::ofHex);
-        text(Scope.class, Scope::parse);
-        text(Subject.class, Subject::parse);
-        text(RecordVersion.class, JournalJacksonModule::version);
-        text(Role.class, name -> Role.valueOf(name.toUpperCase(Locale.ROOT)));
-        text(ReportId.class, ReportId::parse);
-        text(HybridTimestamp.class, HybridTimestamp::parse);
-        addSerializer(new RecordSerializer());
-        addDeserializer(SignedRecord.class, new RecordDeserializer());
+    for (var type : POLYMORPHIC_TYPES) {
+      context.setMixInAnnotations(type, TypeNameMixin.class);
+      registerTypeNames(context, type);
     }
+  }
 
-    /**
-     * Returns the Akka configuration that an actor system needs to serialize the events and states
-     * of entities.
-     */
-    public static Config settings() {
-        return ConfigFactory.parseResources("entities.conf")
-                .resolveWith(ConfigFactory.defaultReference());
+  /**
+   * Registers a class, or all classes of a sealed type, under names such as {@code
+   * Report.LostReportsPlaceholder}.
+   */
+  private static void registerTypeNames(SetupContext context, Class<?> type) {
+    if (type.isSealed()) {
+      for (var subtype : type.getPermittedSubclasses()) {
+        registerTypeNames(context, subtype);
+      }
+    } else {
+      context.registerSubtypes(
+          new NamedType(
+              type, type.getCanonicalName().substring(type.getPackageName().length() + 1)));
+    }
+  }
+
+  private <T> void text(Class<T> type, Function<String, T> parse) {
+    addSerializer(type, ToStringSerializer.instance);
+    addKeySerializer(type, new MapKeySerializer());
+    addDeserializer(type, new TextDeserializer<>(type, parse));
+    addKeyDeserializer(
+        type,
+        new KeyDeserializer() {
+          @Override
+          public Object deserializeKey(String key, DeserializationContext context) {
+            return parse.apply(key);
+          }
+        });
+  }
+
+  private static RecordVersion version(String text) {
+    int dot = text.indexOf('.');
+    return new RecordVersion(
+        Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
+  }
+
+  private static final class MapKeySerializer extends StdSerializer<Object> {
+    MapKeySerializer() {
+      super(Object.class);
     }
 
     @Override
-    public void setupModule(SetupContext context) {
-        super.setupModule(context);
-        context.addDeserializers(new SortedMapDeserializers());
-        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, PodAttributesMixin.class);
-        for (var type : List.of(EntityCommand.class, EntityQuery.class, QueryResult.class)) {
-            context.setMixInAnnotations(type, TypeNameMixin.class);
-        }
-        for (var type : POLYMORPHIC_TYPES) {
-            context.setMixInAnnotations(type, TypeNameMixin.class);
-            registerTypeNames(context, type);
-        }
+    public void serialize(Object value, JsonGenerator json, SerializerProvider provider)
+        throws IOException {
+      json.writeFieldName(value.toString());
+    }
+  }
+
+  private static final class TextDeserializer<T> extends FromStringDeserializer<T> {
+    private final transient Function<String, T> parse;
+
+    TextDeserializer(Class<T> type, Function<String, T> parse) {
+      super(type);
+      this.parse = parse;
     }
 
-    /**
-     * Registers a class, or all classes of a sealed type, under names such as {@code
-     * Report.LostReportsPlaceholder}.
-     */
-    private static void registerTypeNames(SetupContext context, Class<?> type) {
-        if (type.isSealed()) {
-            for (var subtype : type.getPermittedSubclasses()) {
-                registerTypeNames(context, subtype);
-            }
-        } else {
-            context.registerSubtypes(
-                    new NamedType(
-                            type,
-                            type.getCanonicalName().substring(type.getPackageName().length() + 1)));
-        }
+    @Override
+    protected T _deserialize(String text, DeserializationContext context) {
+      return parse.apply(text);
     }
 
-    private <T> void text(Class<T> type, Function<String, T> parse) {
-        addSerializer(type, ToStringSerializer.instance);
-        addKeySerializer(type, new MapKeySerializer());
-        addDeserializer(type, new TextDeserializer<>(type, parse));
-        addKeyDeserializer(
-                type,
-                new KeyDeserializer() {
-                    @Override
-                    public Object deserializeKey(String key, DeserializationContext context) {
-                        return parse.apply(key);
-                    }
-                });
+    /** Jackson would read empty bytes as null. */
+    @Override
+    protected Object _deserializeFromEmptyString(DeserializationContext context) {
+      return parse.apply("");
     }
-
-    private static RecordVersion version(String text) {
-        int dot = text.indexOf('.');
-        return new RecordVersion(
-                Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
-    }
-
-    private static final class MapKeySerializer extends StdSerializer<Object> {
-        MapKeySerializer() {
-            super(Object.class);
-        }
-
-        @Override
-        public void serialize(Object value, JsonGenerator json, SerializerProvider provider)
-                throws IOException {
-            json.writeFieldName(value.toString());
-        }
-    }
-
-    private static final class TextDeserializer<T> extends FromStringDeserializer<T> {
-        private final transient Function<String, T> parse;
-
-        TextDeserializer(Class<T> type, Function<String, T> parse) {
-            super(type);
-            this.parse = parse;
-        }
-
-        @Override
-        protected T _deserialize(String text, DeserializationContext context) {
-            return parse.apply(text);
-        }
-
-        /** Jackson would read empty bytes as null. */
-        @Override
-        protected Object _deserializeFromEmptyString(DeserializationContext context) {
-            return parse.apply("");
-        }
-    }
+  }
 }

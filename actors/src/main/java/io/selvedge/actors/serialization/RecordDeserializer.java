@@ -16,23 +16,23 @@ import java.io.IOException;
  * Deserializes a signed record from its {@code bytes} field and ignores the human-readable fields.
  */
 final class RecordDeserializer extends StdDeserializer<SignedRecord> {
-    RecordDeserializer() {
-        super(SignedRecord.class);
-    }
+  RecordDeserializer() {
+    super(SignedRecord.class);
+  }
 
-    @Override
-    public SignedRecord deserialize(JsonParser parser, DeserializationContext context)
-            throws IOException {
-        var bytes = parser.readValueAsTree().get("bytes");
-        try {
-            return switch (bytes) {
-                case TextNode hex -> SignedRecord.parse(Bytes.ofHex(hex.textValue()));
-                case BinaryNode binary -> SignedRecord.parse(Bytes.of(binary.binaryValue()));
-                case null, default ->
-                        context.reportInputMismatch(this, "signed record has no 'bytes' field");
-            };
-        } catch (MalformedRecordException malformed) {
-            return context.reportInputMismatch(this, "%s", malformed.getMessage());
-        }
+  @Override
+  public SignedRecord deserialize(JsonParser parser, DeserializationContext context)
+      throws IOException {
+    var bytes = parser.readValueAsTree().get("bytes");
+    try {
+      return switch (bytes) {
+        case TextNode hex -> SignedRecord.parse(Bytes.ofHex(hex.textValue()));
+        case BinaryNode binary -> SignedRecord.parse(Bytes.of(binary.binaryValue()));
+        case null, default ->
+            context.reportInputMismatch(this, "signed record has no 'bytes' field");
+      };
+    } catch (MalformedRecordException malformed) {
+      return context.reportInputMismatch(this, "%s", malformed.getMessage());
     }
+  }
 }

@@ -13,39 +13,36 @@ import java.io.IOException;
  * which is ignored when the record is read.
  */
 final class RecordSerializer extends StdSerializer<SignedRecord> {
-    RecordSerializer() {
-        super(SignedRecord.class);
-    }
+  RecordSerializer() {
+    super(SignedRecord.class);
+  }
 
-    @Override
-    public void serialize(SignedRecord record, JsonGenerator json, SerializerProvider provider)
-            throws IOException {
-        json.writeStartObject();
-        if (json.canWriteBinaryNatively()) {
-            json.writeBinaryField("bytes", record.bytes().toArray());
-        } else {
-            writeReadable(record, json);
-        }
-        json.writeEndObject();
+  @Override
+  public void serialize(SignedRecord record, JsonGenerator json, SerializerProvider provider)
+      throws IOException {
+    json.writeStartObject();
+    if (json.canWriteBinaryNatively()) {
+      json.writeBinaryField("bytes", record.bytes().toArray());
+    } else {
+      writeReadable(record, json);
     }
+    json.writeEndObject();
+  }
 
-    private static void writeReadable(SignedRecord record, JsonGenerator json) throws IOException {
-        var header = record.header();
-        json.writeStringField("type", header.type().toString());
-        json.writeStringField("subject", header.subject().toString());
-        json.writeStringField("scope", header.scope().toString());
-        json.writeStringField("version", header.version().toString());
-        if (header.publication() > 0) {
-            json.writeNumberField("publication", header.publication());
-        }
-        // The text of a Service with many pods would be several times as long as its bytes.
-        json.writeStringField(
-                "payload",
-                "%.600s"
-                        .formatted(
-                                record.decode()
-                                        .map(decoded -> decoded.payload().toString())
-                                        .orElse("?")));
-        json.writeStringField("bytes", record.bytes().hex());
+  private static void writeReadable(SignedRecord record, JsonGenerator json) throws IOException {
+    var header = record.header();
+    json.writeStringField("type", header.type().toString());
+    json.writeStringField("subject", header.subject().toString());
+    json.writeStringField("scope", header.scope().toString());
+    json.writeStringField("version", header.version().toString());
+    if (header.publication() > 0) {
+      json.writeNumberField("publication", header.publication());
     }
+    // The text of a Service with many pods would be several times as long as its bytes.
+    json.writeStringField(
+        "payload",
+        "%.600s"
+            .formatted(record.decode().map(decoded -> decoded.payload().toString()).orElse("?")));
+    json.writeStringField("bytes", record.bytes().hex());
+  }
 }

@@ -20,60 +20,59 @@ import org.jspecify.annotations.Nullable;
  * the results of their first run have been recovered from the nodes.
  */
 public final class RestoreEpochAppender implements BackupRowSource {
-    /** The manifests of the events that set the authority's epoch. */
-    private static final Set<String> EPOCH_EVENTS =
-            Set.of(FabricEvent.Created.class.getName(), FabricEvent.EpochStarted.class.getName());
+  /** The manifests of the events that set the authority's epoch. */
+  private static final Set<String> EPOCH_EVENTS =
+      Set.of(FabricEvent.Created.class.getName(), FabricEvent.EpochStarted.class.getName());
 
-    private final BackupRowSource backup;
-    private final EventRowCodec events;
-    private final Instant now;
-    private BackupRow.@Nullable Event last;
-    private long epoch;
-    private boolean ended;
+  private final BackupRowSource backup;
+  private final EventRowCodec events;
+  private final Instant now;
+  private BackupRow.@Nullable Event last;
+  private long epoch;
+  private boolean ended;
 
-    public RestoreEpochAppender(BackupRowSource backup, EventRowCodec events, Instant now) {
-        this.backup = backup;
-        this.events = events;
-        this.now = now;
+  public RestoreEpochAppender(BackupRowSource backup, EventRowCodec events, Instant now) {
+    this.backup = backup;
+    this.events = events;
+    this.now = now;
+  }
+
+  @Override
+  public @Nullable BackupRow next() throws IOException {
+    var row = ended ? null : backup.next();
+    ended = row == null;
+    if (row instanceof BackupRow.Event event && isFabricEvent(event)) {
+      trackEpoch(event);
     }
+    return row == null ? newEpochRow() : row;
+  }
 
-    @Override
-    public @Nullable BackupRow next() throws IOException {
-        var row = ended ? null : backup.next();
-        ended = row == null;
-        if (row instanceof BackupRow.Event event && isFabricEvent(event)) {
-            trackEpoch(event);
-        }
-        return row == null ? newEpochRow() : row;
-    }
+  private static boolean isFabricEvent(BackupRow.Event row) {
+    return row.entity().startsWith(PersistenceIds.prefix(EntityKind.FABRIC));
+  }
 
-    private static boolean isFabricEvent(BackupRow.Event row) {
-        return row.entity().startsWith(PersistenceIds.prefix(EntityKind.FABRIC));
+  private void trackEpoch(BackupRow.Event row) {
+    last = row;
+    if (EPOCH_EVENTS.contains(row.content().manifest())) {
+      epoch =
+          switch (events.journaled(row).event()) {
+            case FabricEvent.Created created -> created.epoch();
+            case FabricEvent.EpochStarted started -> started.epoch();
+            default -> epoch;
+          };
     }
+  }
 
-    private void trackEpoch(BackupRow.Event row) {
-        last = row;
-        if (EPOCH_EVENTS.contains(row.content().manifest())) {
-            epoch =
-                    switch (events.journaled(row).event()) {
-                        case FabricEvent.Created created -> created.epoch();
-                        case FabricEvent.EpochStarted started -> started.epoch();
-                        default -> epoch;
-                    };
-        }
-    }
-
-    private @Nullable BackupRow newEpochRow() {
-        var cluster = last;
-        last = null;
-        return cluster == null
-                ? null
-                : events.row(
-                        new JournaledEvent(
-                                PersistenceIds.of(cluster.entity()),
-                                new FabricEvent.EpochStarted(epoch + 1)),
-                        cluster.number() + 1,
-                        now,
-                        "import");
-    }
+  private @Nullable BackupRow newEpochRow() {
+    var cluster = last;
+    last = null;
+    return cluster == null
+        ? null
+        : events.row(
+            new JournaledEvent(
+                PersistenceIds.of(cluster.entity()), new FabricEvent.EpochStarted(epoch + 1)),
+            cluster.number() + 1,
+            now,
+            "import");
+  }
 }

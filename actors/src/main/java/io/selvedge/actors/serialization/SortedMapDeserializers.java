@@ -24,35 +24,34 @@ import org.pcollections.TreePMap;
  * converting it.
  */
 final class SortedMapDeserializers extends Deserializers.Base {
+  @Override
+  public @Nullable JsonDeserializer<?> findMapDeserializer(
+      MapType type,
+      DeserializationConfig config,
+      BeanDescription description,
+      @Nullable KeyDeserializer keys,
+      @Nullable TypeDeserializer types,
+      @Nullable JsonDeserializer<?> values) {
+    return type.hasRawClass(PSortedMap.class)
+        ? new StdDelegatingDeserializer<>(new ToPersistent(type))
+        : null;
+  }
+
+  private record ToPersistent(MapType type)
+      implements Converter<SortedMap<Object, Object>, PSortedMap<Object, Object>> {
     @Override
-    public @Nullable JsonDeserializer<?> findMapDeserializer(
-            MapType type,
-            DeserializationConfig config,
-            BeanDescription description,
-            @Nullable KeyDeserializer keys,
-            @Nullable TypeDeserializer types,
-            @Nullable JsonDeserializer<?> values) {
-        return type.hasRawClass(PSortedMap.class)
-                ? new StdDelegatingDeserializer<>(new ToPersistent(type))
-                : null;
+    public PSortedMap<Object, Object> convert(SortedMap<Object, Object> map) {
+      return TreePMap.fromSortedMap(map);
     }
 
-    private record ToPersistent(MapType type)
-            implements Converter<SortedMap<Object, Object>, PSortedMap<Object, Object>> {
-        @Override
-        public PSortedMap<Object, Object> convert(SortedMap<Object, Object> map) {
-            return TreePMap.fromSortedMap(map);
-        }
-
-        @Override
-        public JavaType getInputType(TypeFactory factory) {
-            return factory.constructMapType(
-                    TreeMap.class, type.getKeyType(), type.getContentType());
-        }
-
-        @Override
-        public JavaType getOutputType(TypeFactory factory) {
-            return type;
-        }
+    @Override
+    public JavaType getInputType(TypeFactory factory) {
+      return factory.constructMapType(TreeMap.class, type.getKeyType(), type.getContentType());
     }
+
+    @Override
+    public JavaType getOutputType(TypeFactory factory) {
+      return type;
+    }
+  }
 }

@@ -15,28 +15,27 @@ import java.time.Duration;
  * discard a pending request to stop.
  */
 public record EntityShardingConfig<M>(
-        EntityTypeKey<M> key,
-        PassivationPolicy retention,
-        Function<EntityContext<M>, Behavior<M>> behavior) {
-    /** The policy for how long a sharded entity remains in memory. */
-    public sealed interface PassivationPolicy {
-        /**
-         * The entity remains in memory permanently. Akka remembers it and starts it again even if
-         * it receives no message.
-         */
-        record NeverPassivate() implements PassivationPolicy {}
+    EntityTypeKey<M> key,
+    PassivationPolicy retention,
+    Function<EntityContext<M>, Behavior<M>> behavior) {
+  /** The policy for how long a sharded entity remains in memory. */
+  public sealed interface PassivationPolicy {
+    /**
+     * The entity remains in memory permanently. Akka remembers it and starts it again even if it
+     * receives no message.
+     */
+    record NeverPassivate() implements PassivationPolicy {}
 
-        /**
-         * The entity is passivated after it has received no message for the given time. The next
-         * message starts it again.
-         */
-        record PassivateWhenIdle(Duration idle) implements PassivationPolicy {
-            public PassivateWhenIdle {
-                if (!idle.isPositive()) {
-                    throw new IllegalArgumentException(
-                            "the idle timeout of an entity must be positive");
-                }
-            }
+    /**
+     * The entity is passivated after it has received no message for the given time. The next
+     * message starts it again.
+     */
+    record PassivateWhenIdle(Duration idle) implements PassivationPolicy {
+      public PassivateWhenIdle {
+        if (!idle.isPositive()) {
+          throw new IllegalArgumentException("the idle timeout of an entity must be positive");
         }
+      }
     }
+  }
 }

@@ -21,68 +21,65 @@ import javax.crypto.spec.SecretKeySpec;
  * before it is deserialized.
  */
 public final class HmacSerializer extends SerializerWithStringManifest {
-    /** The name of the setting that contains the hex-encoded HMAC key. */
-    static final String KEY_SETTING = "selvedge.sharding.hmac-key";
+  /** The name of the setting that contains the hex-encoded HMAC key. */
+  static final String KEY_SETTING = "selvedge.sharding.hmac-key";
 
-    private static final String ALGORITHM = "HmacSHA256";
-    private static final int HMAC_SIZE = 32;
+  private static final String ALGORITHM = "HmacSHA256";
+  private static final int HMAC_SIZE = 32;
 
-    private final JacksonCborSerializer inner;
-    private final SecretKeySpec key;
+  private final JacksonCborSerializer inner;
+  private final SecretKeySpec key;
 
-    /**
-     * Creates the serializer. Akka calls this constructor with the name of the serialization
-     * binding.
-     */
-    public HmacSerializer(ExtendedActorSystem system, String binding) {
-        this.inner = new JacksonCborSerializer(system, binding);
-        var hex = system.settings().config().getString(KEY_SETTING);
-        this.key = new SecretKeySpec(Bytes.ofHex(hex).toArray(), ALGORITHM);
+  /**
+   * Creates the serializer. Akka calls this constructor with the name of the serialization binding.
+   */
+  public HmacSerializer(ExtendedActorSystem system, String binding) {
+    this.inner = new JacksonCborSerializer(system, binding);
+    var hex = system.settings().config().getString(KEY_SETTING);
+    this.key = new SecretKeySpec(Bytes.ofHex(hex).toArray(), ALGORITHM);
+  }
+
+  @Override
+  public int identifier() {
+    return inner.identifier();
+  }
+
+  @Override
+  public String manifest(Object message) {
+    return inner.manifest(message);
+  }
+
+  @Override
+  public byte[] toBinary(Object message) {
+    byte[] body = inner.toBinary(message);
+    byte[] hmac = hmac(inner.manifest(message), body);
+    byte[] bytes = Arrays.copyOf(hmac, HMAC_SIZE + body.length);
+    System.arraycopy(body, 0, bytes, HMAC_SIZE, body.length);
+    return bytes;
+  }
+
+  @Override
+  public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+    if (bytes.length < HMAC_SIZE) {
+      throw new NotSerializableException("rejected a message to an entity: the HMAC is missing");
     }
-
-    @Override
-    public int identifier() {
-        return inner.identifier();
+    byte[] body = Arrays.copyOfRange(bytes, HMAC_SIZE, bytes.length);
+    byte[] received = Arrays.copyOf(bytes, HMAC_SIZE);
+    if (!MessageDigest.isEqual(received, hmac(manifest, body))) {
+      throw new NotSerializableException("rejected a message to an entity: the HMAC is invalid");
     }
+    return inner.fromBinary(body, manifest);
+  }
 
-    @Override
-    public String manifest(Object message) {
-        return inner.manifest(message);
+  private byte[] hmac(String manifest, byte[] body) {
+    try {
+      var mac = Mac.getInstance(ALGORITHM);
+      mac.init(key);
+      mac.update(manifest.getBytes(StandardCharsets.UTF_8));
+      mac.update((byte) 0);
+      return mac.doFinal(body);
+    } catch (GeneralSecurityException everyJavaHasIt) {
+      throw new IllegalStateException(everyJavaHasIt);
     }
-
-    @Override
-    public byte[] toBinary(Object message) {
-        byte[] body = inner.toBinary(message);
-        byte[] hmac = hmac(inner.manifest(message), body);
-        byte[] bytes = Arrays.copyOf(hmac, HMAC_SIZE + body.length);
-        System.arraycopy(body, 0, bytes, HMAC_SIZE, body.length);
-        return bytes;
-    }
-
-    @Override
-    public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
-        if (bytes.length < HMAC_SIZE) {
-            throw new NotSerializableException(
-                    "rejected a message to an entity: the HMAC is missing");
-        }
-        byte[] body = Arrays.copyOfRange(bytes, HMAC_SIZE, bytes.length);
-        byte[] received = Arrays.copyOf(bytes, HMAC_SIZE);
-        if (!MessageDigest.isEqual(received, hmac(manifest, body))) {
-            throw new NotSerializableException(
-                    "rejected a message to an entity: the HMAC is invalid");
-        }
-        return inner.fromBinary(body, manifest);
-    }
-
-    private byte[] hmac(String manifest, byte[] body) {
-        try {
-            var mac = Mac.getInstance(ALGORITHM);
-            mac.init(key);
-            mac.update(manifest.getBytes(StandardCharsets.UTF_8));
-            mac.update((byte) 0);
-            return mac.doFinal(body);
-        } catch (GeneralSecurityException everyJavaHasIt) {
-            throw new IllegalStateException(everyJavaHasIt);
-        }
-    }
+  }
 }

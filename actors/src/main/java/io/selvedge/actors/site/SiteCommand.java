@@ -9,12 +9,12 @@ import java.util.List;
 
 /** A command for the Site entity. */
 public sealed interface SiteCommand extends EntityCommand {
-    @Override
-    default EntityKind kind() {
-        return EntityKind.SITE;
-    }
+  @Override
+  default EntityKind kind() {
+    return EntityKind.SITE;
+  }
 
-    /** Reports the status of some nodes. The fields are those of {@link SiteEvent.Changed}. */
-    record Observe(SiteEvent.Status status, List<String> nodes, boolean wholeSite, Instant since)
-            implements SiteCommand {}
+  /** Reports the status of some nodes. The fields are those of {@link SiteEvent.Changed}. */
+  record Observe(SiteEvent.Status status, List<String> nodes, boolean wholeSite, Instant since)
+      implements SiteCommand {}
 }

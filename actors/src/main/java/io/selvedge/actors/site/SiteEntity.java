@@ -10,31 +10,30 @@ import java.util.TreeSet;
 
 /** The event-sourced entity that journals the start and the end of each outage of a site once. */
 public final class SiteEntity implements Entity<SiteCommand, SiteEvent, SiteState> {
-    @Override
-    public SiteState empty() {
-        return new SiteState(new TreeSet<>());
-    }
+  @Override
+  public SiteState empty() {
+    return new SiteState(new TreeSet<>());
+  }
 
-    @Override
-    public EntityDecision<SiteEvent> decide(SiteState state, SiteCommand command) {
-        var observed = (SiteCommand.Observe) command;
-        boolean offline = observed.status() == Status.OFFLINE;
-        var changed =
-                observed.nodes().stream()
-                        .filter(node -> state.offline().contains(node) != offline)
-                        .toList();
-        var event =
-                new SiteEvent.Changed(
-                        observed.status(), changed, observed.wholeSite(), observed.since());
-        return new EntityDecision<>(
-                changed.isEmpty() ? List.of() : List.of(event), List.of(), List.of());
-    }
+  @Override
+  public EntityDecision<SiteEvent> decide(SiteState state, SiteCommand command) {
+    var observed = (SiteCommand.Observe) command;
+    boolean offline = observed.status() == Status.OFFLINE;
+    var changed =
+        observed.nodes().stream()
+            .filter(node -> state.offline().contains(node) != offline)
+            .toList();
+    var event =
+        new SiteEvent.Changed(observed.status(), changed, observed.wholeSite(), observed.since());
+    return new EntityDecision<>(
+        changed.isEmpty() ? List.of() : List.of(event), List.of(), List.of());
+  }
 
-    @Override
-    public SiteState evolve(SiteState state, SiteEvent event) {
-        var change = (SiteEvent.Changed) event;
-        var offline = new TreeSet<>(state.offline());
-        change.nodes().forEach(change.status() == Status.OFFLINE ? offline::add : offline::remove);
-        return new SiteState(offline);
-    }
+  @Override
+  public SiteState evolve(SiteState state, SiteEvent event) {
+    var change = (SiteEvent.Changed) event;
+    var offline = new TreeSet<>(state.offline());
+    change.nodes().forEach(change.status() == Status.OFFLINE ? offline::add : offline::remove);
+    return new SiteState(offline);
+  }
 }

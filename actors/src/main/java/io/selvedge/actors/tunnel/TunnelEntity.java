@@ -15,34 +15,32 @@ import io.selvedge.actors.entity.EntityDecisionBuilder;
  * reports are journaled exactly once and in order.
  */
 public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, TunnelState> {
-    @Override
-    public TunnelState empty() {
-        return TunnelState.EMPTY;
-    }
+  @Override
+  public TunnelState empty() {
+    return TunnelState.EMPTY;
+  }
 
-    @Override
-    public EntityDecision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
-        return switch (command) {
-            case TunnelCommand.DeliverReports(var peer, var reports) -> {
-                var builder =
-                        new EntityDecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
-                for (var each : reports) {
-                    if (builder.state().accepts(each)) {
-                        builder.emit(builder.state().corrected(each));
-                    }
-                }
-                var last = reports.getLast().origin();
-                builder.send(
-                        new CommandEnvelope(
-                                last.reporter().toString(),
-                                new NodeCommand.AckTunnelReports(peer, last.report())));
-                yield builder.build();
-            }
-        };
-    }
+  @Override
+  public EntityDecision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
+    return switch (command) {
+      case TunnelCommand.DeliverReports(var peer, var reports) -> {
+        var builder = new EntityDecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
+        for (var each : reports) {
+          if (builder.state().accepts(each)) {
+            builder.emit(builder.state().corrected(each));
+          }
+        }
+        var last = reports.getLast().origin();
+        builder.send(
+            new CommandEnvelope(
+                last.reporter().toString(), new NodeCommand.AckTunnelReports(peer, last.report())));
+        yield builder.build();
+      }
+    };
+  }
 
-    @Override
-    public TunnelState evolve(TunnelState state, TunnelEvent event) {
-        return state.with(event);
-    }
+  @Override
+  public TunnelState evolve(TunnelState state, TunnelEvent event) {
+    return state.with(event);
+  }
 }

@@ -10,19 +10,19 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class AllocationTableTest {
-    @Test
-    void allocatesIpv6AddressesSequentially() {
-        var empty = new AllocationTable(Cidr.parse("fd71:5e1::/32"));
-        var first = Objects.requireNonNull(empty.nextAddress(10));
-        assertThat(first).isEqualTo(IpAddress.parse("fd71:5e1::a"));
-        assertThat(empty.withAddress("one", first).nextAddress(10))
-                .isEqualTo(IpAddress.parse("fd71:5e1::b"));
-    }
+  @Test
+  void allocatesIpv6AddressesSequentially() {
+    var empty = new AllocationTable(Cidr.parse("fd71:5e1::/32"));
+    var first = Objects.requireNonNull(empty.nextAddress(10));
+    assertThat(first).isEqualTo(IpAddress.parse("fd71:5e1::a"));
+    assertThat(empty.withAddress("one", first).nextAddress(10))
+        .isEqualTo(IpAddress.parse("fd71:5e1::b"));
+  }
 
-    @Test
-    void returnsNoAddressWhenRangeIsExhausted() {
-        var last = IpAddress.parse("fd71::fe");
-        var full = new AllocationTable(Cidr.parse("fd71::/120")).withAddress("one", last);
-        assertThat(full.nextAddress(10)).isNull();
-    }
+  @Test
+  void returnsNoAddressWhenRangeIsExhausted() {
+    var last = IpAddress.parse("fd71::fe");
+    var full = new AllocationTable(Cidr.parse("fd71::/120")).withAddress("one", last);
+    assertThat(full.nextAddress(10)).isNull();
+  }
 }

@@ -24,113 +24,109 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class AuditEventMapperTest {
-    private static final Instant WRITTEN = Instant.parse("2026-11-22T11:00:00Z");
-    private static final EntityId ANY = new EntityId(EntityKind.NODE, "beijing/uid-1");
+  private static final Instant WRITTEN = Instant.parse("2026-11-22T11:00:00Z");
+  private static final EntityId ANY = new EntityId(EntityKind.NODE, "beijing/uid-1");
 
-    static Stream<Object> events() {
-        return EventExamples.events();
-    }
+  static Stream<Object> events() {
+    return EventExamples.events();
+  }
 
-    @ParameterizedTest
-    @MethodSource("events")
-    void mapsEveryEventToReadableText(Object event) {
-        var entry = read(event).entry();
-        assertThat(entry.event()).matches("[a-z]+(-[a-z]+)*");
-        assertThat(entry.message()).isNotEmpty().doesNotContain("[event", "Optional", "null");
-    }
+  @ParameterizedTest
+  @MethodSource("events")
+  void mapsEveryEventToReadableText(Object event) {
+    var entry = read(event).entry();
+    assertThat(entry.event()).matches("[a-z]+(-[a-z]+)*");
+    assertThat(entry.message()).isNotEmpty().doesNotContain("[event", "Optional", "null");
+  }
 
-    @Test
-    void summarizesEveryKindOfReport() {
-        assertThat(EventExamples.reports())
-                .extracting(report -> {
-                    var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, report);
-                    var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
-                    return read(event).entry().message();
-                })
-                .containsExactly(
-                        "node agent started",
-                        "desired state changed: 3 resources or peers added, 1 removed",
-                        "tunnel path changed: on the LAN (peer uid-2)",
-                        "rejected records from 10.99.2.2 (7 times)",
-                        "repaired configuration drift in nft (2 operations)",
-                        "component 'underlay' has a fault",
-                        "tunnel down: no pod traffic passes (peer uid-2)",
-                        "the node has planned tunnels to uid-2",
-                        "dropped 12 reports because the outbox was full",
-                        "received a report that requires a newer version of Selvedge");
-    }
+  @Test
+  void summarizesEveryKindOfReport() {
+    assertThat(EventExamples.reports())
+        .extracting(report -> {
+          var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, report);
+          var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
+          return read(event).entry().message();
+        })
+        .containsExactly(
+            "node agent started",
+            "desired state changed: 3 resources or peers added, 1 removed",
+            "tunnel path changed: on the LAN (peer uid-2)",
+            "rejected records from 10.99.2.2 (7 times)",
+            "repaired configuration drift in nft (2 operations)",
+            "component 'underlay' has a fault",
+            "tunnel down: no pod traffic passes (peer uid-2)",
+            "the node has planned tunnels to uid-2",
+            "dropped 12 reports because the outbox was full",
+            "received a report that requires a newer version of Selvedge");
+  }
 
-    @Test
-    void replacesControlCharactersInReports() {
-        var refused = new Report.RecordRejected("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
-        var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, refused);
-        var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
-        assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
-        assertThat(entry.cause()).isEqualTo(ReportCause.of("a\uFFFDb"));
-    }
+  @Test
+  void replacesControlCharactersInReports() {
+    var refused = new Report.RecordRejected("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
+    var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, refused);
+    var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
+    assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
+    assertThat(entry.cause()).isEqualTo(ReportCause.of("a\uFFFDb"));
+  }
 
-    @ParameterizedTest
-    @MethodSource("events")
-    void setsReporterAndNodeTimeOnlyForReportedEvents(Object event) {
-        var entry = read(event).entry();
-        boolean isReported =
-                event instanceof TunnelEvent
-                        || event instanceof NodeEvent.Reported
-                        || event instanceof NodeEvent.ReportsLost;
-        assertThat(entry.reporter()).isEqualTo(isReported ? "beijing/uid-1" : null);
-        assertThat(entry.receivedAt())
-                .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:31Z") : WRITTEN);
-        assertThat(entry.nodeTime())
-                .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:30.125Z") : null);
-        if (event instanceof TunnelEvent.HealthChanged) {
-            assertThat(entry.cause()).hasToString("as found: no reply");
-        } else if (isReported && !(event instanceof NodeEvent.ReportsLost)) {
-            assertThat(entry.cause())
-                    .hasToString("relay at once (Community beijing/community:line@1.3)");
-        }
+  @ParameterizedTest
+  @MethodSource("events")
+  void setsReporterAndNodeTimeOnlyForReportedEvents(Object event) {
+    var entry = read(event).entry();
+    boolean isReported =
+        event instanceof TunnelEvent
+            || event instanceof NodeEvent.Reported
+            || event instanceof NodeEvent.ReportsLost;
+    assertThat(entry.reporter()).isEqualTo(isReported ? "beijing/uid-1" : null);
+    assertThat(entry.receivedAt())
+        .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:31Z") : WRITTEN);
+    assertThat(entry.nodeTime())
+        .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:30.125Z") : null);
+    if (event instanceof TunnelEvent.HealthChanged) {
+      assertThat(entry.cause()).hasToString("as found: no reply");
+    } else if (isReported && !(event instanceof NodeEvent.ReportsLost)) {
+      assertThat(entry.cause()).hasToString("relay at once (Community beijing/community:line@1.3)");
     }
+  }
 
-    @Test
-    void roundTripsFactsThroughJson() {
-        var facts =
-                EventExamples.events()
-                        .flatMap(event -> read(event).changes().stream())
-                        .map(AuditFactChange::fact)
-                        .filter(fact -> fact != null)
-                        .toList();
-        assertThat(facts)
-                .extracting(Object::getClass)
-                .contains((Class[]) AuditFact.class.getPermittedSubclasses());
-        assertThat(facts)
-                .allSatisfy(
-                        fact -> assertThat(AuditJson.fact(AuditJson.text(fact))).isEqualTo(fact));
-    }
+  @Test
+  void roundTripsFactsThroughJson() {
+    var facts =
+        EventExamples.events()
+            .flatMap(event -> read(event).changes().stream())
+            .map(AuditFactChange::fact)
+            .filter(fact -> fact != null)
+            .toList();
+    assertThat(facts)
+        .extracting(Object::getClass)
+        .contains((Class[]) AuditFact.class.getPermittedSubclasses());
+    assertThat(facts)
+        .allSatisfy(fact -> assertThat(AuditJson.fact(AuditJson.text(fact))).isEqualTo(fact));
+  }
 
-    @Test
-    void includesEpochAndRemovalReasonInText() {
-        assertThat(read(new FabricEvent.EpochStarted(2)).entry().message())
-                .isEqualTo("authority epoch 2 started");
-        assertThat(
-                        read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.REVOKED))
-                                .entry()
-                                .cause())
-                .asString()
-                .startsWith("the node's keys were revoked (");
-        assertThat(
-                        read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.UNDECLARED))
-                                .entry()
-                                .cause())
-                .asString()
-                .startsWith("the node's manifest was deleted (");
-    }
+  @Test
+  void includesEpochAndRemovalReasonInText() {
+    assertThat(read(new FabricEvent.EpochStarted(2)).entry().message())
+        .isEqualTo("authority epoch 2 started");
+    assertThat(
+            read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.REVOKED)).entry().cause())
+        .asString()
+        .startsWith("the node's keys were revoked (");
+    assertThat(
+            read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.UNDECLARED))
+                .entry()
+                .cause())
+        .asString()
+        .startsWith("the node's manifest was deleted (");
+  }
 
-    @Test
-    void namesTheCommunitiesOfADeclaredNode() {
-        assertThat(new AuditEventFactory().declared(1, "edge1", "plant", 0).entry().message())
-                .isEqualTo("node edge1 declared as edge at site plant, in Community line");
-    }
+  @Test
+  void namesTheCommunitiesOfADeclaredNode() {
+    assertThat(new AuditEventFactory().declared(1, "edge1", "plant", 0).entry().message())
+        .isEqualTo("node edge1 declared as edge at site plant, in Community line");
+  }
 
-    private static AuditEvent read(Object event) {
-        return AuditEventMapper.read(ANY, 1, event, WRITTEN, "{}");
-    }
+  private static AuditEvent read(Object event) {
+    return AuditEventMapper.read(ANY, 1, event, WRITTEN, "{}");
+  }
 }

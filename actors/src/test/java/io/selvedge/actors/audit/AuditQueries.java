@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates history queries for tests. */
 final class AuditQueries {
-    private AuditQueries() {}
+  private AuditQueries() {}
 
-    /** Returns a query for the whole history of an entity. */
-    static AuditTrail.Query all(@Nullable EntityKind kind, String name) {
-        return new AuditTrail.Query(kind, name, null, null, 0, AuditTrail.MAX_LIMIT, true);
-    }
+  /** Returns a query for the whole history of an entity. */
+  static AuditTrail.Query all(@Nullable EntityKind kind, String name) {
+    return new AuditTrail.Query(kind, name, null, null, 0, AuditTrail.MAX_LIMIT, true);
+  }
 }

@@ -14,54 +14,53 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FabricStatusBuilderTest {
-    private final FabricStatusBuilder builder = new FabricStatusBuilder();
+  private final FabricStatusBuilder builder = new FabricStatusBuilder();
 
-    @Test
-    void marksControlBackboneTunnels() {
-        node("a", "edge", "line", "press");
-        node("b", "edge", "press");
-        node("c", "edge", "paint");
-        node("hub", "connector");
-        tunnel("a", "b");
-        tunnel("a", "c");
-        tunnel("a", "hub");
-        tunnel("b", "c"); // left over from a deleted Community; the nodes have not seen the
-        // deletion yet
-        assertThat(builder.at(Instant.EPOCH, Map::of).tunnels())
-                .filteredOn(Tunnel::backbone)
-                .extracting(Tunnel::low, Tunnel::high)
-                .containsExactly(org.assertj.core.groups.Tuple.tuple("a", "c"));
-    }
+  @Test
+  void marksControlBackboneTunnels() {
+    node("a", "edge", "line", "press");
+    node("b", "edge", "press");
+    node("c", "edge", "paint");
+    node("hub", "connector");
+    tunnel("a", "b");
+    tunnel("a", "c");
+    tunnel("a", "hub");
+    tunnel("b", "c"); // left over from a deleted Community; the nodes have not seen the
+    // deletion yet
+    assertThat(builder.at(Instant.EPOCH, Map::of).tunnels())
+        .filteredOn(Tunnel::backbone)
+        .extracting(Tunnel::low, Tunnel::high)
+        .containsExactly(org.assertj.core.groups.Tuple.tuple("a", "c"));
+  }
 
-    @Test
-    void datesNodeFromAddressAllocationDespiteLaterUpdates() {
-        add(EntityKind.NODE, "a", new AuditFact.NodeAllocation("100.71.0.1", List.of()));
-        var later = Instant.EPOCH.plusSeconds(9);
-        builder.add(
-                new TimestampedFact(
-                        new EntityId(EntityKind.NODE, "a"),
-                        later,
-                        new AuditFact.DeclaredNodeAttributes(
-                                "a", List.of("edge"), "", "", "", List.of("line"), List.of()),
-                        null));
+  @Test
+  void datesNodeFromAddressAllocationDespiteLaterUpdates() {
+    add(EntityKind.NODE, "a", new AuditFact.NodeAllocation("100.71.0.1", List.of()));
+    var later = Instant.EPOCH.plusSeconds(9);
+    builder.add(
+        new TimestampedFact(
+            new EntityId(EntityKind.NODE, "a"),
+            later,
+            new AuditFact.DeclaredNodeAttributes(
+                "a", List.of("edge"), "", "", "", List.of("line"), List.of()),
+            null));
 
-        assertThat(builder.at(later, Map::of).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
-    }
+    assertThat(builder.at(later, Map::of).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
+  }
 
-    private void node(String name, String role, String... communities) {
-        var fact =
-                new AuditFact.DeclaredNodeAttributes(
-                        name, List.of(role), "", "", "", List.of(communities), List.of("a"));
-        add(EntityKind.NODE, name, fact);
-    }
+  private void node(String name, String role, String... communities) {
+    var fact =
+        new AuditFact.DeclaredNodeAttributes(
+            name, List.of(role), "", "", "", List.of(communities), List.of("a"));
+    add(EntityKind.NODE, name, fact);
+  }
 
-    private void tunnel(String low, String high) {
-        var fact =
-                new AuditFact.ReportedTunnelState(low, TunnelHealth.ESTABLISHED, "direct", false);
-        add(EntityKind.TUNNEL, low + "|" + high, fact);
-    }
+  private void tunnel(String low, String high) {
+    var fact = new AuditFact.ReportedTunnelState(low, TunnelHealth.ESTABLISHED, "direct", false);
+    add(EntityKind.TUNNEL, low + "|" + high, fact);
+  }
 
-    private void add(EntityKind kind, String id, AuditFact fact) {
-        builder.add(new TimestampedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
-    }
+  private void add(EntityKind kind, String id, AuditFact fact) {
+    builder.add(new TimestampedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
+  }
 }

@@ -51,171 +51,158 @@ import java.util.TreeSet;
  * its path once per simulated day.
  */
 final class FlappingFabric implements AutoCloseable {
-    /** The most days whose reports are sent in one message. */
-    static final int BATCH_DAYS = 25;
+  /** The most days whose reports are sent in one message. */
+  static final int BATCH_DAYS = 25;
 
-    /** The reader waits for ten queries at each gap in the journal, and pruning leaves gaps. */
-    private static final String SETTINGS =
-            """
-            akka { actor.provider = local, loglevel = ERROR }
-            jdbc-read-journal.refresh-interval = 100ms
-            jdbc-read-journal.journal-sequence-retrieval.query-delay = 100ms
-            """;
+  /** The reader waits for ten queries at each gap in the journal, and pruning leaves gaps. */
+  private static final String SETTINGS =
+      """
+      akka { actor.provider = local, loglevel = ERROR }
+      jdbc-read-journal.refresh-interval = 100ms
+      jdbc-read-journal.journal-sequence-retrieval.query-delay = 100ms
+      """;
 
-    private final JournalSettings settings;
-    private final Journal journal;
-    private final LocalEntityClient entities;
-    private final ActorTestKit kit;
-    private final Map<String, String> subjects = new HashMap<>();
-    private Instant start = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    private int day;
+  private final JournalSettings settings;
+  private final Journal journal;
+  private final LocalEntityClient entities;
+  private final ActorTestKit kit;
+  private final Map<String, String> subjects = new HashMap<>();
+  private Instant start = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+  private int day;
 
-    FlappingFabric(JournalSettings settings) throws JournalException {
-        this.settings = settings;
-        journal = Journal.open(settings, TestJournals.singleNode("c1"));
-        entities =
-                new LocalEntityClient(
-                        journal, new EntityFactory("beijing", FabricFixture.signer()));
-        kit =
-                ActorTestKit.create(
-                        ConfigFactory.parseString(SETTINGS)
-                                .withFallback(journal.settings())
-                                .withFallback(JournalJacksonModule.settings())
-                                .withFallback(ConfigFactory.load())
-                                .resolve());
+  FlappingFabric(JournalSettings settings) throws JournalException {
+    this.settings = settings;
+    journal = Journal.open(settings, TestJournals.singleNode("c1"));
+    entities = new LocalEntityClient(journal, new EntityFactory("beijing", FabricFixture.signer()));
+    kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(SETTINGS)
+                .withFallback(journal.settings())
+                .withFallback(JournalJacksonModule.settings())
+                .withFallback(ConfigFactory.load())
+                .resolve());
+  }
+
+  /** Declares the nodes, and records them in the audit tables. */
+  void declare() throws Exception {
+    var desired = FabricFixture.of(0, 1, 2).desiredState();
+    var keys = new TreeMap<String, NodeKeys>();
+    desired
+        .registrations()
+        .forEach((name, pair) -> keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
+    var _ =
+        new IntentReconciler(entities, "beijing", new Random(1))
+            .reconcile(
+                new IntentReconciler.DesiredState(
+                    desired.intent(), keys, new TreeSet<>(), desired.localRoutes()));
+    project();
+    trail().nodeNames().forEach((subject, name) -> subjects.put(name, subject));
+    send(new NodeCommand.OpenReportEpoch(new ReportMessage.OpenEpoch(7, 0), now()));
+  }
+
+  /** Advances the simulated time. The projections do not run in the meantime. */
+  void flap(int days) {
+    for (int end = day + days; day < end; ) {
+      int first = day + 1;
+      var reports = new ArrayList<TimestampedReport>();
+      while (day < end && reports.size() < BATCH_DAYS) {
+        boolean direct = ++day % 2 == 0;
+        reports.add(
+            new TimestampedReport(
+                now(),
+                new HybridTimestamp(now().toEpochMilli(), 0),
+                new Report.Tunnel(
+                    Subject.parse(subject("node2")),
+                    direct ? Report.TunnelStage.ESTABLISHED : Report.TunnelStage.RELAYED,
+                    direct ? Report.PathKind.DIRECT : Report.PathKind.RELAY,
+                    ReportCause.of("the uplink changed"))));
+      }
+      send(new NodeCommand.AcceptReports(new ReportMessage.Batch(1, first, first, reports), now()));
     }
+  }
 
-    /** Declares the nodes, and records them in the audit tables. */
-    void declare() throws Exception {
-        var desired = FabricFixture.of(0, 1, 2).desiredState();
-        var keys = new TreeMap<String, NodeKeys>();
-        desired.registrations()
-                .forEach((name, pair) ->
-                        keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
-        var _ =
-                new IntentReconciler(entities, "beijing", new Random(1))
-                        .reconcile(
-                                new IntentReconciler.DesiredState(
-                                        desired.intent(),
-                                        keys,
-                                        new TreeSet<>(),
-                                        desired.localRoutes()));
-        project();
-        trail().nodeNames().forEach((subject, name) -> subjects.put(name, subject));
-        send(new NodeCommand.OpenReportEpoch(new ReportMessage.OpenEpoch(7, 0), now()));
-    }
+  private String subject(String name) {
+    return Objects.requireNonNull(subjects.get(name));
+  }
 
-    /** Advances the simulated time. The projections do not run in the meantime. */
-    void flap(int days) {
-        for (int end = day + days; day < end; ) {
-            int first = day + 1;
-            var reports = new ArrayList<TimestampedReport>();
-            while (day < end && reports.size() < BATCH_DAYS) {
-                boolean direct = ++day % 2 == 0;
-                reports.add(
-                        new TimestampedReport(
-                                now(),
-                                new HybridTimestamp(now().toEpochMilli(), 0),
-                                new Report.Tunnel(
-                                        Subject.parse(subject("node2")),
-                                        direct
-                                                ? Report.TunnelStage.ESTABLISHED
-                                                : Report.TunnelStage.RELAYED,
-                                        direct ? Report.PathKind.DIRECT : Report.PathKind.RELAY,
-                                        ReportCause.of("the uplink changed"))));
-            }
-            send(
-                    new NodeCommand.AcceptReports(
-                            new ReportMessage.Batch(1, first, first, reports), now()));
-        }
+  /** Journals the events of another entity, with snapshots after the last two events. */
+  void write(EntityId entity, List<Object> events) throws SQLException {
+    JournalEventWriter.write(kit, entity, events);
+    try (var connection = journal.reads().getConnection()) {
+      for (int sequence : List.of(events.size() - 1, events.size())) {
+        Sql.update(
+            connection,
+            "INSERT INTO snapshot VALUES (?, ?, 0, 0, '', ?, NULL, NULL, NULL)",
+            PersistenceIds.of(entity).id(),
+            sequence,
+            new byte[0]);
+      }
     }
+  }
 
-    private String subject(String name) {
-        return Objects.requireNonNull(subjects.get(name));
-    }
+  private void send(NodeCommand command) {
+    var _ =
+        entities.send(new CommandEnvelope(subject("node1"), command)).toCompletableFuture().join();
+  }
 
-    /** Journals the events of another entity, with snapshots after the last two events. */
-    void write(EntityId entity, List<Object> events) throws SQLException {
-        JournalEventWriter.write(kit, entity, events);
-        try (var connection = journal.reads().getConnection()) {
-            for (int sequence : List.of(events.size() - 1, events.size())) {
-                Sql.update(
-                        connection,
-                        "INSERT INTO snapshot VALUES (?, ?, 0, 0, '', ?, NULL, NULL, NULL)",
-                        PersistenceIds.of(entity).id(),
-                        sequence,
-                        new byte[0]);
-            }
-        }
-    }
+  /** Runs the projections until they have recorded all events. */
+  void project() {
+    var projections = new AuditProjections(journal, () -> false);
+    var running =
+        AuditProjections.ProjectionSource.ALL.stream()
+            .filter(source -> count("event_tag WHERE tag = '" + source.tag() + "'") > 0)
+            .map(source -> kit.spawn(projections.projection(kit.system(), source)))
+            .toList();
+    await().atMost(Duration.ofMinutes(3)).until(() -> count("history") == count("event_tag"));
+    running.forEach(each -> kit.stop(each, Duration.ofMinutes(1)));
+  }
 
-    private void send(NodeCommand command) {
-        var _ =
-                entities.send(new CommandEnvelope(subject("node1"), command))
-                        .toCompletableFuture()
-                        .join();
-    }
+  /** Restores a backup of this fabric into another journal. */
+  FlappingFabric restoreTo(JournalSettings target) throws Exception {
+    var key = FabricFixture.signer().key();
+    var backup = new ByteArrayOutputStream();
+    JournalBackups.export(
+        settings, new BackupHeader("beijing", key, key, now(), null, new TreeMap<>()), backup);
+    JournalBackups.restore(
+        target,
+        TestJournals.singleNode("c1"),
+        new BackupReader("backup", new ByteArrayInputStream(backup.toByteArray())));
+    var restored = new FlappingFabric(target);
+    restored.subjects.putAll(subjects);
+    restored.start = start;
+    restored.day = day;
+    return restored;
+  }
 
-    /** Runs the projections until they have recorded all events. */
-    void project() {
-        var projections = new AuditProjections(journal, () -> false);
-        var running =
-                AuditProjections.ProjectionSource.ALL.stream()
-                        .filter(source -> count("event_tag WHERE tag = '" + source.tag() + "'") > 0)
-                        .map(source -> kit.spawn(projections.projection(kit.system(), source)))
-                        .toList();
-        await().atMost(Duration.ofMinutes(3)).until(() -> count("history") == count("event_tag"));
-        running.forEach(each -> kit.stop(each, Duration.ofMinutes(1)));
-    }
+  Instant now() {
+    return start.plus(Duration.ofDays(day));
+  }
 
-    /** Restores a backup of this fabric into another journal. */
-    FlappingFabric restoreTo(JournalSettings target) throws Exception {
-        var key = FabricFixture.signer().key();
-        var backup = new ByteArrayOutputStream();
-        JournalBackups.export(
-                settings,
-                new BackupHeader("beijing", key, key, now(), null, new TreeMap<>()),
-                backup);
-        JournalBackups.restore(
-                target,
-                TestJournals.singleNode("c1"),
-                new BackupReader("backup", new ByteArrayInputStream(backup.toByteArray())));
-        var restored = new FlappingFabric(target);
-        restored.subjects.putAll(subjects);
-        restored.start = start;
-        restored.day = day;
-        return restored;
-    }
+  Journal journal() {
+    return journal;
+  }
 
-    Instant now() {
-        return start.plus(Duration.ofDays(day));
-    }
+  ActorSystem<?> system() {
+    return kit.system();
+  }
 
-    Journal journal() {
-        return journal;
-    }
+  JdbcAuditTrail trail() {
+    return new JdbcAuditTrail(journal.reads());
+  }
 
-    ActorSystem<?> system() {
-        return kit.system();
+  long count(String rows) {
+    try (var connection = journal.reads().getConnection()) {
+      return Sql.query(connection, "SELECT count(*) FROM " + rows, row -> row.getLong(1))
+          .getFirst();
+    } catch (SQLException failed) {
+      throw new AssertionError(failed);
     }
+  }
 
-    JdbcAuditTrail trail() {
-        return new JdbcAuditTrail(journal.reads());
-    }
-
-    long count(String rows) {
-        try (var connection = journal.reads().getConnection()) {
-            return Sql.query(connection, "SELECT count(*) FROM " + rows, row -> row.getLong(1))
-                    .getFirst();
-        } catch (SQLException failed) {
-            throw new AssertionError(failed);
-        }
-    }
-
-    @Override
-    public void close() throws JournalException {
-        kit.shutdownTestKit();
-        entities.close();
-        journal.close();
-    }
+  @Override
+  public void close() throws JournalException {
+    kit.shutdownTestKit();
+    entities.close();
+    journal.close();
+  }
 }

@@ -7,8 +7,8 @@ import io.selvedge.actors.persistence.TestJournals;
 import java.nio.file.Path;
 
 class H2AuditReplayTest extends AuditStatusReaderContract {
-    @Override
-    JournalSettings settings(Path directory) {
-        return TestJournals.file(directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) {
+    return TestJournals.file(directory);
+  }
 }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Tag;
 
 @Tag("slow")
 class H2JournalRetentionTest extends JournalRetentionContract {
-    @Override
-    JournalSettings settings(Path directory) {
-        return TestJournals.file(directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) {
+    return TestJournals.file(directory);
+  }
 }

@@ -35,194 +35,176 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the audit trail contract against the SQL tables of H2 or PostgreSQL. */
 abstract class JdbcAuditTrailContract extends AuditTrailContract {
-    @TempDir private static Path directory;
+  @TempDir private static Path directory;
 
-    /** The journal of all tests of a class, because migrating a schema takes longer than a test. */
-    private static @Nullable Journal journal;
+  /** The journal of all tests of a class, because migrating a schema takes longer than a test. */
+  private static @Nullable Journal journal;
 
-    abstract JournalSettings settings(Path directory) throws IOException;
+  abstract JournalSettings settings(Path directory) throws IOException;
 
-    @BeforeEach
-    void clearTables() throws Exception {
-        if (journal == null) {
-            journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
-        }
-        try (var connection = database().getConnection()) {
-            for (var table : List.of("audit_fact", "history", "entity_name")) {
-                Sql.update(connection, "DELETE FROM " + table);
-            }
-        }
+  @BeforeEach
+  void clearTables() throws Exception {
+    if (journal == null) {
+      journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
     }
-
-    @AfterAll
-    static void close() throws Exception {
-        try (var _ = journal) {
-            journal = null;
-        }
+    try (var connection = database().getConnection()) {
+      for (var table : List.of("audit_fact", "history", "entity_name")) {
+        Sql.update(connection, "DELETE FROM " + table);
+      }
     }
+  }
 
-    private static DataSource database() {
-        return Objects.requireNonNull(journal).reads();
+  @AfterAll
+  static void close() throws Exception {
+    try (var _ = journal) {
+      journal = null;
     }
+  }
 
-    @Override
-    AuditTrail trail() {
-        return new JdbcAuditTrail(database());
+  private static DataSource database() {
+    return Objects.requireNonNull(journal).reads();
+  }
+
+  @Override
+  AuditTrail trail() {
+    return new JdbcAuditTrail(database());
+  }
+
+  @Override
+  void record(List<AuditEvent> events) throws Exception {
+    try (var connection = database().getConnection()) {
+      connection.setAutoCommit(false);
+      new JdbcAuditRecorder(connection).record(events);
+      connection.commit();
     }
+  }
 
-    @Override
-    void record(List<AuditEvent> events) throws Exception {
-        try (var connection = database().getConnection()) {
-            connection.setAutoCommit(false);
-            new JdbcAuditRecorder(connection).record(events);
-            connection.commit();
-        }
+  /** Records two connectors, and the site {@code shop} with two edges that have connected. */
+  private void recordShop() throws Exception {
+    var events =
+        new ArrayList<>(
+            List.of(
+                factory.declared(1, "c1", "", Role.CONNECTOR, 0),
+                factory.declared(2, "c2", "", Role.CONNECTOR, 0)));
+    for (int edge = 3; edge <= 5; edge++) {
+      events.add(factory.declared(edge, "e" + edge, edge < 5 ? "shop" : "spare", 0));
+      for (int connector = 1; connector <= 2; connector++) {
+        events.add(
+            factory.reported(
+                connector, edge, edge < 5 ? TunnelStage.ESTABLISHED : TunnelStage.PLANNED, 1));
+      }
     }
-
-    /** Records two connectors, and the site {@code shop} with two edges that have connected. */
-    private void recordShop() throws Exception {
-        var events =
-                new ArrayList<>(
-                        List.of(
-                                factory.declared(1, "c1", "", Role.CONNECTOR, 0),
-                                factory.declared(2, "c2", "", Role.CONNECTOR, 0)));
-        for (int edge = 3; edge <= 5; edge++) {
-            events.add(factory.declared(edge, "e" + edge, edge < 5 ? "shop" : "spare", 0));
-            for (int connector = 1; connector <= 2; connector++) {
-                events.add(
-                        factory.reported(
-                                connector,
-                                edge,
-                                edge < 5 ? TunnelStage.ESTABLISHED : TunnelStage.PLANNED,
-                                1));
-            }
-        }
-        for (int edge = 3; edge <= 4; edge++) {
-            events.add(
-                    factory.nodeReport(
-                            edge,
-                            new Report.Health(
-                                    null, new HealthChange(HealthChange.Level.HEALTHY, 0, "")),
-                            1));
-        }
-        record(events);
+    for (int edge = 3; edge <= 4; edge++) {
+      events.add(
+          factory.nodeReport(
+              edge,
+              new Report.Health(null, new HealthChange(HealthChange.Level.HEALTHY, 0, "")),
+              1));
     }
+    record(events);
+  }
 
-    private final Map<String, Instant> lost = new HashMap<>();
-    private final Map<String, SiteState> sites = new HashMap<>();
+  private final Map<String, Instant> lost = new HashMap<>();
+  private final Map<String, SiteState> sites = new HashMap<>();
 
-    /** Runs one round of the outage detection, and returns the messages of the new events. */
-    private List<String> detectOutages(double minute, String... connectors) throws Exception {
-        var now = AuditEventFactory.minute(minute);
-        var ids = Stream.of(connectors).map(name -> "beijing/uid-" + name.substring(1)).toList();
-        var entity = new SiteEntity();
-        var events = new ArrayList<AuditEvent>();
-        for (var change :
-                ((JdbcAuditTrail) trail())
-                        .outages(ids, now)
-                        .changes(Set.of(connectors), lost, now)) {
-            var site = change.to().id();
-            var command = (SiteCommand) change.command();
-            for (var event :
-                    entity.decide(sites.computeIfAbsent(site, _ -> entity.empty()), command)
-                            .events()) {
-                var next = entity.evolve(sites.getOrDefault(site, entity.empty()), event);
-                assertThat(entity.decide(next, command).events())
-                        .as("a repeated command")
-                        .isEmpty();
-                sites.put(site, next);
-                events.add(
-                        factory.site(site, event, minute).withCorrectedTime(HybridTimestamp.ZERO));
-            }
-        }
-        record(events);
-        return events.stream().map(event -> event.entry().message()).toList();
+  /** Runs one round of the outage detection, and returns the messages of the new events. */
+  private List<String> detectOutages(double minute, String... connectors) throws Exception {
+    var now = AuditEventFactory.minute(minute);
+    var ids = Stream.of(connectors).map(name -> "beijing/uid-" + name.substring(1)).toList();
+    var entity = new SiteEntity();
+    var events = new ArrayList<AuditEvent>();
+    for (var change :
+        ((JdbcAuditTrail) trail()).outages(ids, now).changes(Set.of(connectors), lost, now)) {
+      var site = change.to().id();
+      var command = (SiteCommand) change.command();
+      for (var event :
+          entity.decide(sites.computeIfAbsent(site, _ -> entity.empty()), command).events()) {
+        var next = entity.evolve(sites.getOrDefault(site, entity.empty()), event);
+        assertThat(entity.decide(next, command).events()).as("a repeated command").isEmpty();
+        sites.put(site, next);
+        events.add(factory.site(site, event, minute).withCorrectedTime(HybridTimestamp.ZERO));
+      }
     }
+    record(events);
+    return events.stream().map(event -> event.entry().message()).toList();
+  }
 
-    @Test
-    void recordsOutageOfSpareThatHasNeverConnected() throws Exception {
-        recordShop();
-        record(List.of(factory.declared(6, "e6", "shop", Role.SPARE, 0)));
+  @Test
+  void recordsOutageOfSpareThatHasNeverConnected() throws Exception {
+    recordShop();
+    record(List.of(factory.declared(6, "e6", "shop", Role.SPARE, 0)));
 
-        assertThat(detectOutages(2, "c1", "c2")).isEmpty();
-        assertThat(detectOutages(3, "c1", "c2")).containsExactly("e6 at site shop: offline");
-        assertThat(detectOutages(4, "c1", "c2")).isEmpty();
-    }
+    assertThat(detectOutages(2, "c1", "c2")).isEmpty();
+    assertThat(detectOutages(3, "c1", "c2")).containsExactly("e6 at site shop: offline");
+    assertThat(detectOutages(4, "c1", "c2")).isEmpty();
+  }
 
-    private List<String> messages(String name) {
-        var result =
-                trail().history(
-                                new AuditTrail.Query(
-                                        null,
-                                        name,
-                                        AuditEventFactory.minute(5),
-                                        null,
-                                        0,
-                                        10,
-                                        false));
-        return ((AuditTrail.HistoryResult.Entries) result)
-                .entries().stream().map(HistoryEntry::message).toList();
-    }
+  private List<String> messages(String name) {
+    var result =
+        trail()
+            .history(
+                new AuditTrail.Query(null, name, AuditEventFactory.minute(5), null, 0, 10, false));
+    return ((AuditTrail.HistoryResult.Entries) result)
+        .entries().stream().map(HistoryEntry::message).toList();
+  }
 
-    @Test
-    void recordsOutageOfSiteOnce() throws Exception {
-        recordShop();
-        record(
-                List.of(
-                        factory.reported(1, 3, TunnelStage.LOST, 10),
-                        factory.reported(1, 4, TunnelStage.LOST, 10.3)));
-        assertThat(detectOutages(12, "c1", "c2")).as("c2 reaches the site").isEmpty();
-        assertThat(detectOutages(10.5, "c1")).as("too short").isEmpty();
-        record(
-                List.of(
-                        factory.reported(1, 3, TunnelStage.PLANNED, 10.7),
-                        factory.reported(1, 4, TunnelStage.PLANNED, 10.7)));
-        var began = "site shop is offline (e3, e4)";
-        assertThat(detectOutages(11, "c1")).containsExactly(began);
-        assertThat(detectOutages(12, "c1")).isEmpty();
-        assertThat(List.of(messages("e3"), messages("shop"), messages("")))
-                .allMatch(List.of(began)::equals);
-        assertThat(List.of(messages("e5"), messages("spare"))).allMatch(List::isEmpty);
+  @Test
+  void recordsOutageOfSiteOnce() throws Exception {
+    recordShop();
+    record(
+        List.of(
+            factory.reported(1, 3, TunnelStage.LOST, 10),
+            factory.reported(1, 4, TunnelStage.LOST, 10.3)));
+    assertThat(detectOutages(12, "c1", "c2")).as("c2 reaches the site").isEmpty();
+    assertThat(detectOutages(10.5, "c1")).as("too short").isEmpty();
+    record(
+        List.of(
+            factory.reported(1, 3, TunnelStage.PLANNED, 10.7),
+            factory.reported(1, 4, TunnelStage.PLANNED, 10.7)));
+    var began = "site shop is offline (e3, e4)";
+    assertThat(detectOutages(11, "c1")).containsExactly(began);
+    assertThat(detectOutages(12, "c1")).isEmpty();
+    assertThat(List.of(messages("e3"), messages("shop"), messages("")))
+        .allMatch(List.of(began)::equals);
+    assertThat(List.of(messages("e5"), messages("spare"))).allMatch(List::isEmpty);
 
-        record(
-                List.of(
-                        factory.reported(1, 3, TunnelStage.ESTABLISHED, 20),
-                        factory.removed(4, 20),
-                        factory.nodeReport(
-                                3,
-                                new Report.Health(
-                                        null,
-                                        new HealthChange(HealthChange.Level.DOWN, 0, "isolated")),
-                                10.2)));
-        assertThat(detectOutages(21, "c1"))
-                .containsExactly("e3 at site shop: online", "e4 at site shop: removed");
-        assertThat(detectOutages(22, "c1")).isEmpty();
-        assertThat(trail().statusAt(AuditEventFactory.minute(10.1)).nodes())
-                .filteredOn(node -> node.site().equals("shop"))
-                .extracting(node -> Objects.requireNonNull(node.health()).state())
-                .containsExactly("offline", "offline");
-    }
+    record(
+        List.of(
+            factory.reported(1, 3, TunnelStage.ESTABLISHED, 20),
+            factory.removed(4, 20),
+            factory.nodeReport(
+                3,
+                new Report.Health(null, new HealthChange(HealthChange.Level.DOWN, 0, "isolated")),
+                10.2)));
+    assertThat(detectOutages(21, "c1"))
+        .containsExactly("e3 at site shop: online", "e4 at site shop: removed");
+    assertThat(detectOutages(22, "c1")).isEmpty();
+    assertThat(trail().statusAt(AuditEventFactory.minute(10.1)).nodes())
+        .filteredOn(node -> node.site().equals("shop"))
+        .extracting(node -> Objects.requireNonNull(node.health()).state())
+        .containsExactly("offline", "offline");
+  }
 
-    @Test
-    void recordsNoOutageOfNodeThatReportsItsFailure() throws Exception {
-        recordShop();
-        record(
-                List.of(
-                        factory.reported(3, 1, TunnelStage.ESTABLISHED, 1),
-                        factory.tunnelHealth(1, 3, HealthChange.Level.DOWN, "no reply", 10),
-                        factory.tunnelHealth(3, 1, HealthChange.Level.DOWN, "firewall", 10),
-                        factory.tunnelHealth(1, 4, HealthChange.Level.DOWN, "no reply", 10)));
+  @Test
+  void recordsNoOutageOfNodeThatReportsItsFailure() throws Exception {
+    recordShop();
+    record(
+        List.of(
+            factory.reported(3, 1, TunnelStage.ESTABLISHED, 1),
+            factory.tunnelHealth(1, 3, HealthChange.Level.DOWN, "no reply", 10),
+            factory.tunnelHealth(3, 1, HealthChange.Level.DOWN, "firewall", 10),
+            factory.tunnelHealth(1, 4, HealthChange.Level.DOWN, "no reply", 10)));
 
-        assertThat(detectOutages(12, "c1")).containsExactly("e4 at site shop: offline");
-    }
+    assertThat(detectOutages(12, "c1")).containsExactly("e4 at site shop: offline");
+  }
 
-    @Test
-    void changesHealthVersionOnlyWithHealth() throws Exception {
-        var trail = (JdbcAuditTrail) trail();
-        long before = trail.healthVersion();
-        record(factory.sampleHour());
-        assertThat(trail.healthVersion()).isEqualTo(before);
-        record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 11)));
-        assertThat(trail.healthVersion()).isNotEqualTo(before);
-    }
+  @Test
+  void changesHealthVersionOnlyWithHealth() throws Exception {
+    var trail = (JdbcAuditTrail) trail();
+    long before = trail.healthVersion();
+    record(factory.sampleHour());
+    assertThat(trail.healthVersion()).isEqualTo(before);
+    record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 11)));
+    assertThat(trail.healthVersion()).isNotEqualTo(before);
+  }
 }

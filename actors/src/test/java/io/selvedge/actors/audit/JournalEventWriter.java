@@ -22,57 +22,54 @@ import java.util.Set;
  * real entity.
  */
 final class JournalEventWriter extends EventSourcedBehavior<Write, Object, Integer> {
-    record Write(List<Object> events, ActorRef<Done> replyTo) {}
+  record Write(List<Object> events, ActorRef<Done> replyTo) {}
 
-    private final EntityId entity;
+  private final EntityId entity;
 
-    private JournalEventWriter(EntityId entity) {
-        super(PersistenceIds.of(entity));
-        this.entity = entity;
-    }
+  private JournalEventWriter(EntityId entity) {
+    super(PersistenceIds.of(entity));
+    this.entity = entity;
+  }
 
-    private static Behavior<Write> of(EntityId entity) {
-        return new JournalEventWriter(entity);
-    }
+  private static Behavior<Write> of(EntityId entity) {
+    return new JournalEventWriter(entity);
+  }
 
-    /** Writes the events and blocks until they are persisted. */
-    static void write(ActorTestKit kit, EntityId entity, List<Object> events) {
-        var writer = kit.spawn(of(entity));
-        AskPattern.<Write, Done>ask(
-                        writer,
-                        to -> new Write(events, to),
-                        Duration.ofSeconds(60),
-                        kit.system().scheduler())
-                .toCompletableFuture()
-                .join();
-        kit.stop(writer);
-    }
+  /** Writes the events and blocks until they are persisted. */
+  static void write(ActorTestKit kit, EntityId entity, List<Object> events) {
+    var writer = kit.spawn(of(entity));
+    AskPattern.<Write, Done>ask(
+            writer, to -> new Write(events, to), Duration.ofSeconds(60), kit.system().scheduler())
+        .toCompletableFuture()
+        .join();
+    kit.stop(writer);
+  }
 
-    @Override
-    public Integer emptyState() {
-        return 0;
-    }
+  @Override
+  public Integer emptyState() {
+    return 0;
+  }
 
-    @Override
-    public CommandHandler<Write, Object, Integer> commandHandler() {
-        return newCommandHandlerBuilder()
-                .forAnyState()
-                .onCommand(
-                        Write.class,
-                        write ->
-                                Effect()
-                                        .persist(write.events())
-                                        .thenReply(write.replyTo(), _ -> Done.getInstance()))
-                .build();
-    }
+  @Override
+  public CommandHandler<Write, Object, Integer> commandHandler() {
+    return newCommandHandlerBuilder()
+        .forAnyState()
+        .onCommand(
+            Write.class,
+            write ->
+                Effect()
+                    .persist(write.events())
+                    .thenReply(write.replyTo(), _ -> Done.getInstance()))
+        .build();
+  }
 
-    @Override
-    public EventHandler<Integer, Object> eventHandler() {
-        return (count, _) -> count + 1;
-    }
+  @Override
+  public EventHandler<Integer, Object> eventHandler() {
+    return (count, _) -> count + 1;
+  }
 
-    @Override
-    public Set<String> tagsFor(Object event) {
-        return Set.of(PersistenceIds.tag(entity));
-    }
+  @Override
+  public Set<String> tagsFor(Object event) {
+    return Set.of(PersistenceIds.tag(entity));
+  }
 }

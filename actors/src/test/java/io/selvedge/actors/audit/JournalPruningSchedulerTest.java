@@ -22,72 +22,71 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the schedule. The manual scheduler runs each pass on the test's thread. */
 class JournalPruningSchedulerTest {
-    private final ActorTestKit kit =
-            ActorTestKit.create(
-                    ManualTime.config()
-                            .withFallback(
-                                    ConfigFactory.parseString("akka.actor.provider = local")));
-    private final AtomicInteger passes = new AtomicInteger();
-    private Journal journal;
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ManualTime.config()
+              .withFallback(ConfigFactory.parseString("akka.actor.provider = local")));
+  private final AtomicInteger passes = new AtomicInteger();
+  private Journal journal;
 
-    @BeforeEach
-    void open(@TempDir Path directory) throws Exception {
-        journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  @BeforeEach
+  void open(@TempDir Path directory) throws Exception {
+    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    kit.shutdownTestKit();
+    journal.close();
+  }
+
+  @Test
+  void runsPeriodicallyAndReportsAFailureUntilARetrySucceeds() throws Exception {
+    var pruning = start(new AuditRetention(Duration.ofDays(400)));
+    assertNextPassAfter(Duration.ofHours(1));
+    assertThat(pruning.problems()).isEmpty();
+
+    execute("ALTER TABLE snapshot RENAME TO hidden");
+    assertNextPassAfter(Duration.ofHours(6));
+    assertThat(pruning.problems())
+        .singleElement()
+        .asString()
+        .contains("failed to delete expired events", "snapshot", "check the database")
+        .hasLineCount(1);
+
+    execute("ALTER TABLE hidden RENAME TO snapshot");
+    assertNextPassAfter(Duration.ofHours(1));
+    assertThat(pruning.problems()).isEmpty();
+    assertNextPassAfter(Duration.ofHours(6));
+  }
+
+  @Test
+  void neverRunsIfAllEventsAreRetained() {
+    start(new AuditRetention(Duration.ZERO));
+    ManualTime.get(kit.system()).timePasses(Duration.ofDays(2));
+    assertThat(passes).hasValue(0);
+  }
+
+  private JournalPruningScheduler start(AuditRetention retention) {
+    var pruning =
+        new JournalPruningScheduler(
+            journal, retention, () -> Instant.ofEpochSecond(passes.incrementAndGet()));
+    pruning.startOn(kit.system());
+    return pruning;
+  }
+
+  private void assertNextPassAfter(Duration delay) {
+    int before = passes.get();
+    var time = ManualTime.get(kit.system());
+    time.timePasses(delay.minusMinutes(1));
+    assertThat(passes).hasValue(before);
+    time.timePasses(Duration.ofMinutes(1));
+    assertThat(passes).hasValue(before + 1);
+  }
+
+  private void execute(String sql) throws SQLException {
+    try (var connection = journal.reads().getConnection()) {
+      Sql.update(connection, sql);
     }
-
-    @AfterEach
-    void close() throws Exception {
-        kit.shutdownTestKit();
-        journal.close();
-    }
-
-    @Test
-    void runsPeriodicallyAndReportsAFailureUntilARetrySucceeds() throws Exception {
-        var pruning = start(new AuditRetention(Duration.ofDays(400)));
-        assertNextPassAfter(Duration.ofHours(1));
-        assertThat(pruning.problems()).isEmpty();
-
-        execute("ALTER TABLE snapshot RENAME TO hidden");
-        assertNextPassAfter(Duration.ofHours(6));
-        assertThat(pruning.problems())
-                .singleElement()
-                .asString()
-                .contains("failed to delete expired events", "snapshot", "check the database")
-                .hasLineCount(1);
-
-        execute("ALTER TABLE hidden RENAME TO snapshot");
-        assertNextPassAfter(Duration.ofHours(1));
-        assertThat(pruning.problems()).isEmpty();
-        assertNextPassAfter(Duration.ofHours(6));
-    }
-
-    @Test
-    void neverRunsIfAllEventsAreRetained() {
-        start(new AuditRetention(Duration.ZERO));
-        ManualTime.get(kit.system()).timePasses(Duration.ofDays(2));
-        assertThat(passes).hasValue(0);
-    }
-
-    private JournalPruningScheduler start(AuditRetention retention) {
-        var pruning =
-                new JournalPruningScheduler(
-                        journal, retention, () -> Instant.ofEpochSecond(passes.incrementAndGet()));
-        pruning.startOn(kit.system());
-        return pruning;
-    }
-
-    private void assertNextPassAfter(Duration delay) {
-        int before = passes.get();
-        var time = ManualTime.get(kit.system());
-        time.timePasses(delay.minusMinutes(1));
-        assertThat(passes).hasValue(before);
-        time.timePasses(Duration.ofMinutes(1));
-        assertThat(passes).hasValue(before + 1);
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (var connection = journal.reads().getConnection()) {
-            Sql.update(connection, sql);
-        }
-    }
+  }
 }

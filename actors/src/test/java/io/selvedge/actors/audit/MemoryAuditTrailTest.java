@@ -5,15 +5,15 @@ package io.selvedge.actors.audit;
 import java.util.List;
 
 class MemoryAuditTrailTest extends AuditTrailContract {
-    private final MemoryAuditTrail trail = new MemoryAuditTrail();
+  private final MemoryAuditTrail trail = new MemoryAuditTrail();
 
-    @Override
-    AuditTrail trail() {
-        return trail;
-    }
+  @Override
+  AuditTrail trail() {
+    return trail;
+  }
 
-    @Override
-    void record(List<AuditEvent> events) {
-        trail.record(events);
-    }
+  @Override
+  void record(List<AuditEvent> events) {
+    trail.record(events);
+  }
 }

@@ -17,26 +17,26 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("postgres")
 @SharesFixture("postgres")
 class PostgresAuditProjectionsTest extends AuditProjectionsContract {
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    private TestDatabase database;
+  private TestDatabase database;
 
-    @Override
-    @BeforeEach
-    void open() throws Exception {
-        database = POSTGRES.newDatabase();
-        super.open();
-    }
+  @Override
+  @BeforeEach
+  void open() throws Exception {
+    database = POSTGRES.newDatabase();
+    super.open();
+  }
 
-    @Override
-    JournalSettings settings(Path directory) throws IOException {
-        return TestJournals.server(database, directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) throws IOException {
+    return TestJournals.server(database, directory);
+  }
 
-    @Override
-    void killConnections() throws SQLException {
-        execute(
-                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE"
-                        + " datname = current_database() AND pid <> pg_backend_pid()");
-    }
+  @Override
+  void killConnections() throws SQLException {
+    execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE"
+            + " datname = current_database() AND pid <> pg_backend_pid()");
+  }
 }

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("postgres")
 @SharesFixture("postgres")
 class PostgresAuditTrailTest extends JdbcAuditTrailContract {
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @Override
-    JournalSettings settings(Path directory) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) throws IOException {
+    return TestJournals.server(POSTGRES.newDatabase(), directory);
+  }
 }

@@ -14,29 +14,29 @@ import io.selvedge.model.Subject;
  * removed.
  */
 public sealed interface AuthorityEvent {
-    /** The fabric was created with the given epoch and address range. */
-    record FabricCreated(String cluster, long epoch, Cidr fabricCidr) implements AuthorityEvent {}
+  /** The fabric was created with the given epoch and address range. */
+  record FabricCreated(String cluster, long epoch, Cidr fabricCidr) implements AuthorityEvent {}
 
-    /**
-     * A node name was assigned a uid. The name keeps this uid even if the node is removed and added
-     * again.
-     */
-    record NodeNamed(String name, String uid) implements AuthorityEvent {}
+  /**
+   * A node name was assigned a uid. The name keeps this uid even if the node is removed and added
+   * again.
+   */
+  record NodeNamed(String name, String uid) implements AuthorityEvent {}
 
-    /** A node was assigned a fabric address, which is never assigned to another node. */
-    record AddressAllocated(String uid, IpAddress address) implements AuthorityEvent {}
+  /** A node was assigned a fabric address, which is never assigned to another node. */
+  record AddressAllocated(String uid, IpAddress address) implements AuthorityEvent {}
 
-    /**
-     * A record was published. Publishing a {@link Payload.Revocation} revokes a key.
-     *
-     * @param publication the publication number of the record in its scope, or 0 if rosters do not
-     *     list the record
-     */
-    record Published(
-            Scope scope, Subject subject, RecordVersion version, long publication, Payload payload)
-            implements AuthorityEvent {
-        public Published(Scope scope, Subject subject, RecordVersion version, Payload payload) {
-            this(scope, subject, version, 0, payload);
-        }
+  /**
+   * A record was published. Publishing a {@link Payload.Revocation} revokes a key.
+   *
+   * @param publication the publication number of the record in its scope, or 0 if rosters do not
+   *     list the record
+   */
+  record Published(
+      Scope scope, Subject subject, RecordVersion version, long publication, Payload payload)
+      implements AuthorityEvent {
+    public Published(Scope scope, Subject subject, RecordVersion version, Payload payload) {
+      this(scope, subject, version, 0, payload);
     }
+  }
 }

@@ -35,165 +35,159 @@ import java.util.TreeSet;
  * state until the entities produce no more events.
  */
 final class AuthorityHarness {
-    private static final int MAX_PASSES = 20;
+  private static final int MAX_PASSES = 20;
 
-    final InMemoryAuthority authority;
-    private final Random random;
-    private final List<CommandEnvelope> sent = new ArrayList<>();
+  final InMemoryAuthority authority;
+  private final Random random;
+  private final List<CommandEnvelope> sent = new ArrayList<>();
 
-    public AuthorityHarness(Random random) {
-        this(random, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
+  public AuthorityHarness(Random random) {
+    this(random, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
+  }
+
+  AuthorityHarness(Random random, Signer signer) {
+    this.random = random;
+    this.authority = new InMemoryAuthority("beijing", signer, random);
+  }
+
+  /**
+   * Applies the desired state. The first two passes run with the given faults and with replays of
+   * old commands. Further passes run without faults until no new events result.
+   */
+  void reconcile(DesiredState desired, Faults faults) {
+    var router = router(desired);
+    authority.injectFaults(faults);
+    for (int pass = 0; pass < 2; pass++) {
+      for (int late = 0; late < Math.min(3, sent.size()); late++) {
+        authority.send(sent.get(random.nextInt(sent.size())));
+      }
+      pass(router, desired);
     }
+    authority.injectFaults(Faults.NONE);
+    int before;
+    int passes = 0;
+    do {
+      before = events();
+      pass(router, desired);
+      if (passes++ > MAX_PASSES) {
+        throw new AssertionError("the entities did not converge");
+      }
+    } while (events() > before);
+  }
 
-    AuthorityHarness(Random random, Signer signer) {
-        this.random = random;
-        this.authority = new InMemoryAuthority("beijing", signer, random);
-    }
+  /**
+   * Restores all entities from the given journals, and discards the commands that were saved for
+   * replay.
+   */
+  void restore(Map<EntityId, List<Object>> journals) {
+    var backup = new ArrayList<JournaledEvent>();
+    journals.forEach(
+        (id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
+    restore(backup);
+  }
 
-    /**
-     * Applies the desired state. The first two passes run with the given faults and with replays of
-     * old commands. Further passes run without faults until no new events result.
-     */
-    void reconcile(DesiredState desired, Faults faults) {
-        var router = router(desired);
-        authority.injectFaults(faults);
-        for (int pass = 0; pass < 2; pass++) {
-            for (int late = 0; late < Math.min(3, sent.size()); late++) {
-                authority.send(sent.get(random.nextInt(sent.size())));
-            }
-            pass(router, desired);
-        }
-        authority.injectFaults(Faults.NONE);
-        int before;
-        int passes = 0;
-        do {
-            before = events();
-            pass(router, desired);
-            if (passes++ > MAX_PASSES) {
-                throw new AssertionError("the entities did not converge");
-            }
-        } while (events() > before);
-    }
+  /** Restores all entities from a backup, and discards the commands that were saved for replay. */
+  void restore(List<JournaledEvent> backup) {
+    authority.restore(backup);
+    sent.clear();
+  }
 
-    /**
-     * Restores all entities from the given journals, and discards the commands that were saved for
-     * replay.
-     */
-    void restore(Map<EntityId, List<Object>> journals) {
-        var backup = new ArrayList<JournaledEvent>();
-        journals.forEach(
-                (id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
-        restore(backup);
+  /**
+   * Feeds the records stored on the nodes back to the entities that own them, first with faults and
+   * then without. Call this method before applying a desired state.
+   */
+  void recoverRecords(RecordOwnerResolver owners, Collection<SignedRecord> stored, Faults faults) {
+    for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
+      authority.injectFaults(now);
+      IntentCommandRouter.recoveryCommands(owners, stored).forEach(authority::send);
+      authority.settle();
     }
+  }
 
-    /**
-     * Restores all entities from a backup, and discards the commands that were saved for replay.
-     */
-    void restore(List<JournaledEvent> backup) {
-        authority.restore(backup);
-        sent.clear();
-    }
+  int events() {
+    return authority.journals().values().stream().mapToInt(List::size).sum();
+  }
 
-    /**
-     * Feeds the records stored on the nodes back to the entities that own them, first with faults
-     * and then without. Call this method before applying a desired state.
-     */
-    void recoverRecords(
-            RecordOwnerResolver owners, Collection<SignedRecord> stored, Faults faults) {
-        for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
-            authority.injectFaults(now);
-            IntentCommandRouter.recoveryCommands(owners, stored).forEach(authority::send);
-            authority.settle();
-        }
-    }
+  /**
+   * Returns a router that sends the intent either in chunks of the default size or in small chunks
+   * of random size.
+   */
+  private IntentCommandRouter router(DesiredState desired) {
+    var keys = new TreeMap<String, NodeKeys>();
+    desired
+        .registrations()
+        .forEach((name, pair) -> keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
+    return new IntentCommandRouter(
+        desired.intent(),
+        keys,
+        new TreeSet<>(),
+        random.nextBoolean() ? MessageChunks.MAX_BYTES : 1 + random.nextInt(200));
+  }
 
-    int events() {
-        return authority.journals().values().stream().mapToInt(List::size).sum();
-    }
+  private void pass(IntentCommandRouter router, DesiredState desired) {
+    var randomBytes = new byte[32];
+    random.nextBytes(randomBytes);
+    var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
+    router
+        .fabricCommands(known, desired.localRoutes(), Bytes.of(randomBytes))
+        .outgoing()
+        .forEach(this::send);
+    authority.settle();
+    authority
+        .directory()
+        .map(directory -> router.route(directory, new AckedCommandCache()))
+        .ifPresent(routes -> routes.outgoing().forEach(this::send));
+    authority.settle();
+  }
 
-    /**
-     * Returns a router that sends the intent either in chunks of the default size or in small
-     * chunks of random size.
-     */
-    private IntentCommandRouter router(DesiredState desired) {
-        var keys = new TreeMap<String, NodeKeys>();
-        desired.registrations()
-                .forEach((name, pair) ->
-                        keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
-        return new IntentCommandRouter(
-                desired.intent(),
-                keys,
-                new TreeSet<>(),
-                random.nextBoolean() ? MessageChunks.MAX_BYTES : 1 + random.nextInt(200));
-    }
+  private void send(CommandEnvelope envelope) {
+    sent.add(envelope);
+    authority.send(envelope);
+  }
 
-    private void pass(IntentCommandRouter router, DesiredState desired) {
-        var randomBytes = new byte[32];
-        random.nextBytes(randomBytes);
-        var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
-        router.fabricCommands(known, desired.localRoutes(), Bytes.of(randomBytes))
-                .outgoing()
-                .forEach(this::send);
-        authority.settle();
-        authority
-                .directory()
-                .map(directory -> router.route(directory, new AckedCommandCache()))
-                .ifPresent(routes -> routes.outgoing().forEach(this::send));
-        authority.settle();
-    }
+  /** Returns all records that were ever published, grouped by the publishing entity. */
+  static Map<EntityId, List<SignedRecord>> published(Map<EntityId, List<Object>> journals) {
+    var published = new TreeMap<EntityId, List<SignedRecord>>();
+    journals.forEach((id, events) ->
+        published.put(
+            id, events.stream().map(AuthorityHarness::record).flatMap(Optional::stream).toList()));
+    return published;
+  }
 
-    private void send(CommandEnvelope envelope) {
-        sent.add(envelope);
-        authority.send(envelope);
-    }
+  static List<SignedRecord> records(List<JournaledEvent> history) {
+    return history.stream()
+        .map(JournaledEvent::event)
+        .map(AuthorityHarness::record)
+        .flatMap(Optional::stream)
+        .toList();
+  }
 
-    /** Returns all records that were ever published, grouped by the publishing entity. */
-    static Map<EntityId, List<SignedRecord>> published(Map<EntityId, List<Object>> journals) {
-        var published = new TreeMap<EntityId, List<SignedRecord>>();
-        journals.forEach((id, events) ->
-                published.put(
-                        id,
-                        events.stream()
-                                .map(AuthorityHarness::record)
-                                .flatMap(Optional::stream)
-                                .toList()));
-        return published;
-    }
+  static List<SignedRecord> records(Map<EntityId, List<Object>> journals) {
+    return published(journals).values().stream().flatMap(List::stream).toList();
+  }
 
-    static List<SignedRecord> records(List<JournaledEvent> history) {
-        return history.stream()
-                .map(JournaledEvent::event)
-                .map(AuthorityHarness::record)
-                .flatMap(Optional::stream)
-                .toList();
-    }
+  static List<DecodedRecord> decode(List<SignedRecord> records) {
+    return records.stream().map(record -> record.decode().orElseThrow()).toList();
+  }
 
-    static List<SignedRecord> records(Map<EntityId, List<Object>> journals) {
-        return published(journals).values().stream().flatMap(List::stream).toList();
-    }
+  private static Optional<SignedRecord> record(Object event) {
+    return switch (event) {
+      case FabricEvent.Published(var record) -> Optional.of(record);
+      case NodeEvent.Published(var record) -> Optional.of(record);
+      case ResourceEvent.Published(var record) -> Optional.of(record);
+      default -> Optional.empty();
+    };
+  }
 
-    static List<DecodedRecord> decode(List<SignedRecord> records) {
-        return records.stream().map(record -> record.decode().orElseThrow()).toList();
-    }
-
-    private static Optional<SignedRecord> record(Object event) {
-        return switch (event) {
-            case FabricEvent.Published(var record) -> Optional.of(record);
-            case NodeEvent.Published(var record) -> Optional.of(record);
-            case ResourceEvent.Published(var record) -> Optional.of(record);
-            default -> Optional.empty();
-        };
-    }
-
-    /** Returns which entity publishes each record, according to the Fabric entity's state. */
-    RecordOwnerResolver slotOwners() {
-        var fabric = new EntityId(EntityKind.FABRIC, "beijing");
-        return new RecordOwnerResolver(
-                "beijing",
-                key -> {
-                    var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
-                    return Optional.ofNullable(authority.query(fabric, query).uids().get(key))
-                            .map(uid -> new Subject("beijing", uid));
-                });
-    }
+  /** Returns which entity publishes each record, according to the Fabric entity's state. */
+  RecordOwnerResolver slotOwners() {
+    var fabric = new EntityId(EntityKind.FABRIC, "beijing");
+    return new RecordOwnerResolver(
+        "beijing",
+        key -> {
+          var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
+          return Optional.ofNullable(authority.query(fabric, query).uids().get(key))
+              .map(uid -> new Subject("beijing", uid));
+        });
+  }
 }

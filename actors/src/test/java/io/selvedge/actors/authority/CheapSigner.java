@@ -12,9 +12,9 @@ import io.selvedge.replication.record.Signer;
  * hash of the input alone.
  */
 public record CheapSigner(RecordPublicKey key) implements Signer {
-    @Override
-    public Bytes sign(Bytes bytes) {
-        String half = Sha256.of(bytes).hex();
-        return Bytes.ofHex(half + half);
-    }
+  @Override
+  public Bytes sign(Bytes bytes) {
+    String half = Sha256.of(bytes).hex();
+    return Bytes.ofHex(half + half);
+  }
 }

@@ -24,56 +24,56 @@ import java.util.TreeSet;
  * pod CIDRs from those pools.
  */
 final class PodPoolFixtures {
-    private PodPoolFixtures() {}
+  private PodPoolFixtures() {}
 
-    static DesiredState withPools(DesiredState desired, Random random) {
-        var old = desired.intent().fabric();
-        var pools =
-                List.of(
-                        new PodPool(Cidr.parse("10.244.0.0/21"), random.nextBoolean() ? 24 : 25),
-                        new PodPool(Cidr.parse("10.250.0.0/20"), 24),
-                        new PodPool(Cidr.parse("fd00:244::/48"), 64));
-        var fabric =
-                new FabricIntent(
-                        old.cluster(),
-                        old.clusterCidrs(),
-                        old.serviceCidrs(),
-                        old.connectors(),
-                        new TreeSet<>(pools),
-                        null,
-                        CloudNetwork.NONE,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false);
-        var nodes = new TreeMap<String, NodeIntent>();
-        desired.intent()
-                .nodes()
-                .forEach((name, node) ->
-                        nodes.put(name, random.nextBoolean() ? node : withoutPods(node)));
-        return new DesiredState(
-                new Intent(
-                        fabric,
-                        nodes,
-                        desired.intent().communities(),
-                        new TreeMap<>(),
-                        ClusterSetIntent.NONE,
-                        PolicyIntent.EMPTY),
-                desired.registrations(),
-                desired.localRoutes());
-    }
+  static DesiredState withPools(DesiredState desired, Random random) {
+    var old = desired.intent().fabric();
+    var pools =
+        List.of(
+            new PodPool(Cidr.parse("10.244.0.0/21"), random.nextBoolean() ? 24 : 25),
+            new PodPool(Cidr.parse("10.250.0.0/20"), 24),
+            new PodPool(Cidr.parse("fd00:244::/48"), 64));
+    var fabric =
+        new FabricIntent(
+            old.cluster(),
+            old.clusterCidrs(),
+            old.serviceCidrs(),
+            old.connectors(),
+            new TreeSet<>(pools),
+            null,
+            CloudNetwork.NONE,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false);
+    var nodes = new TreeMap<String, NodeIntent>();
+    desired
+        .intent()
+        .nodes()
+        .forEach((name, node) -> nodes.put(name, random.nextBoolean() ? node : withoutPods(node)));
+    return new DesiredState(
+        new Intent(
+            fabric,
+            nodes,
+            desired.intent().communities(),
+            new TreeMap<>(),
+            ClusterSetIntent.NONE,
+            PolicyIntent.EMPTY),
+        desired.registrations(),
+        desired.localRoutes());
+  }
 
-    private static NodeIntent withoutPods(NodeIntent node) {
-        return new NodeIntent(
-                node.name(),
-                node.uid(),
-                node.roles(),
-                node.site(),
-                node.zone(),
-                node.region(),
-                new TreeSet<>(),
-                node.publicAddresses(),
-                new TreeSet<>(),
-                CloudToEdgeAccess.PODS_ONLY,
-                0);
-    }
+  private static NodeIntent withoutPods(NodeIntent node) {
+    return new NodeIntent(
+        node.name(),
+        node.uid(),
+        node.roles(),
+        node.site(),
+        node.zone(),
+        node.region(),
+        new TreeSet<>(),
+        node.publicAddresses(),
+        new TreeSet<>(),
+        CloudToEdgeAccess.PODS_ONLY,
+        0);
+  }
 }

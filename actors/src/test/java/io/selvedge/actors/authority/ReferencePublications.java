@@ -25,151 +25,148 @@ import java.util.TreeSet;
  * the decision published or retained. An earlier record that the roster omits is thereby deleted.
  */
 final class ReferencePublications {
-    private final AuthorityStateBuilder builder;
-    private final String cluster;
-    private final List<AuthorityEvent> events = new ArrayList<>();
-    private final Map<Scope, Long> publicationNumbers = new HashMap<>();
-    private final Map<Scope, SortedSet<Bytes>> live = new HashMap<>();
+  private final AuthorityStateBuilder builder;
+  private final String cluster;
+  private final List<AuthorityEvent> events = new ArrayList<>();
+  private final Map<Scope, Long> publicationNumbers = new HashMap<>();
+  private final Map<Scope, SortedSet<Bytes>> live = new HashMap<>();
 
-    /**
-     * The two alternating sets of slots for the slices of a scope's roster: one set for the current
-     * roster and one for the next.
-     */
-    private enum RosterSlots {
-        FIRST("roster"),
-        SECOND("roster2");
+  /**
+   * The two alternating sets of slots for the slices of a scope's roster: one set for the current
+   * roster and one for the next.
+   */
+  private enum RosterSlots {
+    FIRST("roster"),
+    SECOND("roster2");
 
-        private final String name;
+    private final String name;
 
-        RosterSlots(String name) {
-            this.name = name;
-        }
-
-        RosterSlots other() {
-            return this == FIRST ? SECOND : FIRST;
-        }
+    RosterSlots(String name) {
+      this.name = name;
     }
 
-    private record PublishedRoster(RosterSlots slots, List<Roster> slices) {
-        /** Returns the publication number of the roster, or 0 if no roster has been published. */
-        long publication() {
-            return slices.isEmpty() ? 0 : slices.getFirst().publication();
-        }
+    RosterSlots other() {
+      return this == FIRST ? SECOND : FIRST;
     }
+  }
 
-    ReferencePublications(AuthorityStateBuilder builder, String cluster) {
-        this.builder = builder;
-        this.cluster = cluster;
+  private record PublishedRoster(RosterSlots slots, List<Roster> slices) {
+    /** Returns the publication number of the roster, or 0 if no roster has been published. */
+    long publication() {
+      return slices.isEmpty() ? 0 : slices.getFirst().publication();
     }
+  }
 
-    List<AuthorityEvent> events() {
-        return events;
-    }
+  ReferencePublications(AuthorityStateBuilder builder, String cluster) {
+    this.builder = builder;
+    this.cluster = cluster;
+  }
 
-    void emit(AuthorityEvent event) {
-        events.add(event);
-        builder.apply(event);
-    }
+  List<AuthorityEvent> events() {
+    return events;
+  }
 
-    /**
-     * Lists the record in the roster, and publishes it unless the same payload is already
-     * published.
-     */
-    void publish(Scope scope, Subject subject, Payload payload) {
-        retain(scope, payload.type(), subject);
-        publishUnlisted(scope, subject, payload);
-    }
+  void emit(AuthorityEvent event) {
+    events.add(event);
+    builder.apply(event);
+  }
 
-    /**
-     * Publishes a changed payload without listing it in the roster. This gives a deleted object a
-     * final value for nodes that do not support rosters.
-     */
-    void publishUnlisted(Scope scope, Subject subject, Payload payload) {
-        if (!payload.equals(builder.published(new SlotKey(scope, payload.type(), subject)))) {
-            long publicationNumber =
-                    publicationNumbers.computeIfAbsent(scope, _ -> builder.publication(scope) + 1);
-            emit(new Published(scope, subject, builder.last().next(), publicationNumber, payload));
-        }
-    }
+  /**
+   * Lists the record in the roster, and publishes it unless the same payload is already published.
+   */
+  void publish(Scope scope, Subject subject, Payload payload) {
+    retain(scope, payload.type(), subject);
+    publishUnlisted(scope, subject, payload);
+  }
 
-    /** Lists an existing record in the roster without checking its payload. */
-    void retain(Scope scope, RecordType type, Subject subject) {
-        live.computeIfAbsent(scope, _ -> new TreeSet<>())
-                .add(LiveRecordRosters.hash(type, subject));
+  /**
+   * Publishes a changed payload without listing it in the roster. This gives a deleted object a
+   * final value for nodes that do not support rosters.
+   */
+  void publishUnlisted(Scope scope, Subject subject, Payload payload) {
+    if (!payload.equals(builder.published(new SlotKey(scope, payload.type(), subject)))) {
+      long publicationNumber =
+          publicationNumbers.computeIfAbsent(scope, _ -> builder.publication(scope) + 1);
+      emit(new Published(scope, subject, builder.last().next(), publicationNumber, payload));
     }
+  }
 
-    /** Publishes a revocation. Revocations are permanent and are not listed in rosters. */
-    void revoke(Subject subject, Revocation revocation) {
-        emit(new Published(new Scope.Fabric(), subject, builder.last().next(), revocation));
-    }
+  /** Lists an existing record in the roster without checking its payload. */
+  void retain(Scope scope, RecordType type, Subject subject) {
+    live.computeIfAbsent(scope, _ -> new TreeSet<>()).add(LiveRecordRosters.hash(type, subject));
+  }
 
-    /**
-     * Publishes the rosters that have changed. Call this method after all other records are
-     * published.
-     */
-    void publishRosters(Iterable<Scope> scopes) {
-        scopes.forEach(scope -> {
-            var alive = live.getOrDefault(scope, new TreeSet<>());
-            long number = builder.publication(scope);
-            var currentRoster = currentRoster(scope);
-            if (!currentRoster.slices().equals(slices(number, alive))) {
-                boolean isNumberUsed = currentRoster.publication() == number;
-                publishRoster(
-                        scope, currentRoster, slices(isNumberUsed ? number + 1 : number, alive));
-            }
-        });
-    }
+  /** Publishes a revocation. Revocations are permanent and are not listed in rosters. */
+  void revoke(Subject subject, Revocation revocation) {
+    emit(new Published(new Scope.Fabric(), subject, builder.last().next(), revocation));
+  }
 
-    /**
-     * Publishes the slices of a roster. If the old or new roster has several slices, the new slices
-     * go to the other set of slots, so that a node that has received only some of them still has
-     * the complete previous roster.
-     */
-    private void publishRoster(Scope scope, PublishedRoster before, List<Roster> slices) {
-        boolean inPlace = slices.size() == 1 && before.slices().size() <= 1;
-        var slots = inPlace ? before.slots() : before.slots().other();
-        for (var slice : slices) {
-            var subject = subject(slots, slice.slice());
-            emit(new Published(scope, subject, builder.last().next(), slice));
-        }
-    }
+  /**
+   * Publishes the rosters that have changed. Call this method after all other records are
+   * published.
+   */
+  void publishRosters(Iterable<Scope> scopes) {
+    scopes.forEach(scope -> {
+      var alive = live.getOrDefault(scope, new TreeSet<>());
+      long number = builder.publication(scope);
+      var currentRoster = currentRoster(scope);
+      if (!currentRoster.slices().equals(slices(number, alive))) {
+        boolean isNumberUsed = currentRoster.publication() == number;
+        publishRoster(scope, currentRoster, slices(isNumberUsed ? number + 1 : number, alive));
+      }
+    });
+  }
 
-    /**
-     * Returns the current roster of the scope, which is the more recently published of its two
-     * rosters.
-     */
-    private PublishedRoster currentRoster(Scope scope) {
-        var even = currentRoster(scope, RosterSlots.FIRST);
-        var odd = currentRoster(scope, RosterSlots.SECOND);
-        return odd.publication() > even.publication() ? odd : even;
+  /**
+   * Publishes the slices of a roster. If the old or new roster has several slices, the new slices
+   * go to the other set of slots, so that a node that has received only some of them still has the
+   * complete previous roster.
+   */
+  private void publishRoster(Scope scope, PublishedRoster before, List<Roster> slices) {
+    boolean inPlace = slices.size() == 1 && before.slices().size() <= 1;
+    var slots = inPlace ? before.slots() : before.slots().other();
+    for (var slice : slices) {
+      var subject = subject(slots, slice.slice());
+      emit(new Published(scope, subject, builder.last().next(), slice));
     }
+  }
 
-    private PublishedRoster currentRoster(Scope scope, RosterSlots slots) {
-        var slices = new ArrayList<Roster>();
-        int count = 1;
-        for (int i = 0; i < count; i++) {
-            var slotKey = new SlotKey(scope, RecordType.ROSTER, subject(slots, i));
-            if (builder.published(slotKey) instanceof Roster roster) {
-                slices.add(roster);
-                count = slices.getFirst().slices();
-            }
-        }
-        return new PublishedRoster(slots, slices);
-    }
+  /**
+   * Returns the current roster of the scope, which is the more recently published of its two
+   * rosters.
+   */
+  private PublishedRoster currentRoster(Scope scope) {
+    var even = currentRoster(scope, RosterSlots.FIRST);
+    var odd = currentRoster(scope, RosterSlots.SECOND);
+    return odd.publication() > even.publication() ? odd : even;
+  }
 
-    private static List<Roster> slices(long publication, SortedSet<Bytes> live) {
-        var hashes = List.copyOf(live);
-        int count = Math.max(1, Math.ceilDiv(hashes.size(), Roster.MAX_LIVE));
-        var slices = new ArrayList<Roster>();
-        for (int i = 0; i < count; i++) {
-            int end = Math.min(hashes.size(), (i + 1) * Roster.MAX_LIVE);
-            var part = hashes.subList(i * Roster.MAX_LIVE, end);
-            slices.add(new Roster(publication, i, count, new TreeSet<>(part)));
-        }
-        return slices;
+  private PublishedRoster currentRoster(Scope scope, RosterSlots slots) {
+    var slices = new ArrayList<Roster>();
+    int count = 1;
+    for (int i = 0; i < count; i++) {
+      var slotKey = new SlotKey(scope, RecordType.ROSTER, subject(slots, i));
+      if (builder.published(slotKey) instanceof Roster roster) {
+        slices.add(roster);
+        count = slices.getFirst().slices();
+      }
     }
+    return new PublishedRoster(slots, slices);
+  }
 
-    private Subject subject(RosterSlots slots, int slice) {
-        return new Subject(cluster, slice == 0 ? slots.name : slots.name + ":" + slice);
+  private static List<Roster> slices(long publication, SortedSet<Bytes> live) {
+    var hashes = List.copyOf(live);
+    int count = Math.max(1, Math.ceilDiv(hashes.size(), Roster.MAX_LIVE));
+    var slices = new ArrayList<Roster>();
+    for (int i = 0; i < count; i++) {
+      int end = Math.min(hashes.size(), (i + 1) * Roster.MAX_LIVE);
+      var part = hashes.subList(i * Roster.MAX_LIVE, end);
+      slices.add(new Roster(publication, i, count, new TreeSet<>(part)));
     }
+    return slices;
+  }
+
+  private Subject subject(RosterSlots slots, int slice) {
+    return new Subject(cluster, slice == 0 ? slots.name : slots.name + ":" + slice);
+  }
 }

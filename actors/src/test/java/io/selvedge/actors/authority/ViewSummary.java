@@ -19,72 +19,70 @@ import java.util.TreeSet;
  * generated values: it identifies nodes by name instead of uid and contains no fabric addresses.
  */
 record ViewSummary(
-        String settings,
-        SortedMap<String, String> grants,
-        SortedMap<String, String> communities,
-        TreeSet<RecordPublicKey> revoked) {
-    static ViewSummary of(Collection<DecodedRecord> all, RecordPublicKey authority) {
-        var latest = new TreeMap<RecordSlot, DecodedRecord>();
-        var revoked = new TreeSet<RecordPublicKey>();
-        for (var decoded : all) {
-            latest.merge(decoded.header().slot(), decoded, ViewSummary::newer);
-            if (decoded.payload() instanceof Revocation(var key, _, _)) {
-                revoked.add(key);
-            }
-        }
-        var view = View.of(latest.values(), authority);
-        var names = new TreeMap<Subject, String>();
-        view.grants().forEach((subject, grant) -> names.put(subject, grant.payload().name()));
-        var grants = new TreeMap<String, String>();
-        view.grants()
-                .values()
-                .forEach(grant ->
-                        grants.put(grant.payload().name(), describe(grant.payload(), names)));
-        var communities = new TreeMap<String, String>();
-        view.communities()
-                .forEach((name, community) ->
-                        communities.put(
-                                name, nodeNames(community.payload().members(), names).toString()));
-        var settings = view.settings();
-        return new ViewSummary(
-                settings == null
-                        ? "none"
-                        : "%s %s %s %s %d"
-                                .formatted(
-                                        settings.payload().cluster(),
-                                        settings.payload().clusterCidrs(),
-                                        settings.payload().serviceCidrs(),
-                                        nodeNames(settings.payload().connectors().keySet(), names),
-                                        settings.payload().mtu()),
-                grants,
-                communities,
-                revoked);
+    String settings,
+    SortedMap<String, String> grants,
+    SortedMap<String, String> communities,
+    TreeSet<RecordPublicKey> revoked) {
+  static ViewSummary of(Collection<DecodedRecord> all, RecordPublicKey authority) {
+    var latest = new TreeMap<RecordSlot, DecodedRecord>();
+    var revoked = new TreeSet<RecordPublicKey>();
+    for (var decoded : all) {
+      latest.merge(decoded.header().slot(), decoded, ViewSummary::newer);
+      if (decoded.payload() instanceof Revocation(var key, _, _)) {
+        revoked.add(key);
+      }
     }
-
-    private static DecodedRecord newer(DecodedRecord one, DecodedRecord other) {
-        return one.header().version().compareTo(other.header().version()) > 0 ? one : other;
-    }
-
-    private static String describe(NodeGrant grant, SortedMap<Subject, String> names) {
-        return "%s %s %s %s %s %s %s"
+    var view = View.of(latest.values(), authority);
+    var names = new TreeMap<Subject, String>();
+    view.grants().forEach((subject, grant) -> names.put(subject, grant.payload().name()));
+    var grants = new TreeMap<String, String>();
+    view.grants()
+        .values()
+        .forEach(grant -> grants.put(grant.payload().name(), describe(grant.payload(), names)));
+    var communities = new TreeMap<String, String>();
+    view.communities()
+        .forEach((name, community) ->
+            communities.put(name, nodeNames(community.payload().members(), names).toString()));
+    var settings = view.settings();
+    return new ViewSummary(
+        settings == null
+            ? "none"
+            : "%s %s %s %s %d"
                 .formatted(
-                        grant.roles(),
-                        grant.site(),
-                        grant.podCidrs(),
-                        grant.publicAddresses(),
-                        grant.communities(),
-                        nodeNames(grant.backbone(), names),
-                        grant.recordKey());
-    }
+                    settings.payload().cluster(),
+                    settings.payload().clusterCidrs(),
+                    settings.payload().serviceCidrs(),
+                    nodeNames(settings.payload().connectors().keySet(), names),
+                    settings.payload().mtu()),
+        grants,
+        communities,
+        revoked);
+  }
 
-    /**
-     * Returns the node names of the subjects. A subject without a grant has no known name and
-     * appears as {@code ?}.
-     */
-    private static TreeSet<String> nodeNames(
-            Collection<Subject> subjects, SortedMap<Subject, String> names) {
-        var nodeNames = new TreeSet<String>();
-        subjects.forEach(subject -> nodeNames.add(names.getOrDefault(subject, "?")));
-        return nodeNames;
-    }
+  private static DecodedRecord newer(DecodedRecord one, DecodedRecord other) {
+    return one.header().version().compareTo(other.header().version()) > 0 ? one : other;
+  }
+
+  private static String describe(NodeGrant grant, SortedMap<Subject, String> names) {
+    return "%s %s %s %s %s %s %s"
+        .formatted(
+            grant.roles(),
+            grant.site(),
+            grant.podCidrs(),
+            grant.publicAddresses(),
+            grant.communities(),
+            nodeNames(grant.backbone(), names),
+            grant.recordKey());
+  }
+
+  /**
+   * Returns the node names of the subjects. A subject without a grant has no known name and appears
+   * as {@code ?}.
+   */
+  private static TreeSet<String> nodeNames(
+      Collection<Subject> subjects, SortedMap<Subject, String> names) {
+    var nodeNames = new TreeSet<String>();
+    subjects.forEach(subject -> nodeNames.add(names.getOrDefault(subject, "?")));
+    return nodeNames;
+  }
 }

@@ -20,39 +20,39 @@ import org.junit.jupiter.api.Test;
  * processed.
  */
 class CommandQueueTest {
-    @Test
-    void queuesCommandsWhileEntityIsBusy() {
-        var received = new ArrayList<EntityMessage>();
-        var queue = new AtomicReference<CommandQueue>();
-        var entity =
-                BehaviorTestKit.create(
-                        Behaviors.<EntityMessage>setup(context -> {
-                            queue.set(new CommandQueue(context.getSelf()));
-                            return Behaviors.intercept(
-                                    queue::get,
-                                    Behaviors.receiveMessage(message -> {
-                                        received.add(message);
-                                        return Behaviors.same();
-                                    }));
-                        }));
+  @Test
+  void queuesCommandsWhileEntityIsBusy() {
+    var received = new ArrayList<EntityMessage>();
+    var queue = new AtomicReference<CommandQueue>();
+    var entity =
+        BehaviorTestKit.create(
+            Behaviors.<EntityMessage>setup(context -> {
+              queue.set(new CommandQueue(context.getSelf()));
+              return Behaviors.intercept(
+                  queue::get,
+                  Behaviors.receiveMessage(message -> {
+                    received.add(message);
+                    return Behaviors.same();
+                  }));
+            }));
 
-        entity.run(order(1));
-        entity.run(order(2));
-        entity.run(order(3));
-        assertThat(received).containsExactly(order(1));
+    entity.run(order(1));
+    entity.run(order(2));
+    entity.run(order(3));
+    assertThat(received).containsExactly(order(1));
 
-        for (int turn = 2; turn <= 3; turn++) {
-            queue.get().done();
-            entity.selfInbox().expectMessage(new ProcessNext());
-            entity.run(new ProcessNext());
-            assertThat(received).hasSize(turn).endsWith(order(turn));
-        }
-        queue.get().done();
-        assertThat(entity.selfInbox().hasMessages()).isFalse();
+    for (int turn = 2; turn <= 3; turn++) {
+      queue.get().done();
+      entity.selfInbox().expectMessage(new ProcessNext());
+      entity.run(new ProcessNext());
+      assertThat(received).hasSize(turn).endsWith(order(turn));
     }
+    queue.get().done();
+    assertThat(entity.selfInbox().hasMessages()).isFalse();
+  }
 
-    private static EntityMessage order(int revision) {
-        var version = new IntentVersion(1, revision);
-        return new CommandRequest(new ResourceCommand.Remove(EntityKind.COMMUNITY, version), null);
-    }
+  private static EntityMessage order(int revision) {
+    var version = new IntentVersion(1, revision);
+    return new CommandRequest(new ResourceCommand.Remove(EntityKind.COMMUNITY, version), null);
+  }
 }

@@ -28,39 +28,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EntityBehaviorTest {
-    @Test
-    void leavesTheRequestForAddressesToTheSenderOfTheDeclaration(@TempDir Path directory)
-            throws Exception {
-        var id = new EntityId(EntityKind.NODE, "beijing/uid-1");
-        var definition = new EntityFactory("beijing", FabricFixture.signer()).of(id);
-        var node = FabricFixture.of(1).desiredState().intent().nodes().values().iterator().next();
-        var spec = new NodeSpec(node, 1, null, new TreeSet<>(), new TreeSet<>());
-        var sent = new CopyOnWriteArrayList<CommandEnvelope>();
-        try (var journal =
-                Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
-            var kit =
-                    ActorTestKit.create(
-                            ConfigFactory.parseString("akka.actor.provider = local")
-                                    .withFallback(journal.settings())
-                                    .withFallback(JournalJacksonModule.settings())
-                                    .withFallback(ConfigFactory.load())
-                                    .resolve());
-            try {
-                var callbacks = new EntityBehavior.Callbacks(_ -> {}, sent::add);
-                var replies = kit.<CommandReply>createTestProbe();
-                var declare = new NodeCommand.SetDesiredState(new IntentVersion(1, 1), spec);
+  @Test
+  void leavesTheRequestForAddressesToTheSenderOfTheDeclaration(@TempDir Path directory)
+      throws Exception {
+    var id = new EntityId(EntityKind.NODE, "beijing/uid-1");
+    var definition = new EntityFactory("beijing", FabricFixture.signer()).of(id);
+    var node = FabricFixture.of(1).desiredState().intent().nodes().values().iterator().next();
+    var spec = new NodeSpec(node, 1, null, new TreeSet<>(), new TreeSet<>());
+    var sent = new CopyOnWriteArrayList<CommandEnvelope>();
+    try (var journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
+      var kit =
+          ActorTestKit.create(
+              ConfigFactory.parseString("akka.actor.provider = local")
+                  .withFallback(journal.settings())
+                  .withFallback(JournalJacksonModule.settings())
+                  .withFallback(ConfigFactory.load())
+                  .resolve());
+      try {
+        var callbacks = new EntityBehavior.Callbacks(_ -> {}, sent::add);
+        var replies = kit.<CommandReply>createTestProbe();
+        var declare = new NodeCommand.SetDesiredState(new IntentVersion(1, 1), spec);
 
-                kit.spawn(EntityBehavior.create(id, definition, callbacks))
-                        .tell(new CommandRequest(declare, replies.ref()));
+        kit.spawn(EntityBehavior.create(id, definition, callbacks))
+            .tell(new CommandRequest(declare, replies.ref()));
 
-                assertThat(replies.receiveMessage(Duration.ofMinutes(1)).outgoing())
-                        .extracting(CommandEnvelope::command)
-                        .singleElement()
-                        .isInstanceOf(FabricCommand.Allocate.class);
-                assertThat(sent).isEmpty();
-            } finally {
-                kit.shutdownTestKit();
-            }
-        }
+        assertThat(replies.receiveMessage(Duration.ofMinutes(1)).outgoing())
+            .extracting(CommandEnvelope::command)
+            .singleElement()
+            .isInstanceOf(FabricCommand.Allocate.class);
+        assertThat(sent).isEmpty();
+      } finally {
+        kit.shutdownTestKit();
+      }
     }
+  }
 }

@@ -19,44 +19,44 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the entity contract with all entities in one process and an H2 journal. */
 class LocalEntityClientTest extends EntityClientContract {
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    @Test
-    void batchesQueuedCommandsAndAppliesThemInOrder() throws Exception {
-        int nodes = 100;
-        var fabric = FabricFixture.of(IntStream.range(0, nodes).boxed().toArray(Integer[]::new));
+  @Test
+  void batchesQueuedCommandsAndAppliesThemInOrder() throws Exception {
+    int nodes = 100;
+    var fabric = FabricFixture.of(IntStream.range(0, nodes).boxed().toArray(Integer[]::new));
 
-        var first = run("a", fabric, List.of());
+    var first = run("a", fabric, List.of());
 
-        assertThat(first.problems()).isEmpty();
-        assertThat(ReconcilerFixtures.payloads(first.published(), NodeGrant.class))
-                .extracting(NodeGrant::fabricAddress)
-                .hasSize(nodes)
-                .doesNotHaveDuplicates();
-        assertThat(countFabricEntityWrites("a")).isBetween(1L, nodes - 1L);
-        assertThat(run("a", fabric, first.published()).events()).isEqualTo(first.events());
+    assertThat(first.problems()).isEmpty();
+    assertThat(ReconcilerFixtures.payloads(first.published(), NodeGrant.class))
+        .extracting(NodeGrant::fabricAddress)
+        .hasSize(nodes)
+        .doesNotHaveDuplicates();
+    assertThat(countFabricEntityWrites("a")).isBetween(1L, nodes - 1L);
+    assertThat(run("a", fabric, first.published()).events()).isEqualTo(first.events());
+  }
+
+  private long countFabricEntityWrites(String name) throws Exception {
+    var settings = TestJournals.file(directory.resolve(name));
+    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"))) {
+      return ReconcilerFixtures.count(
+          journal,
+          "SELECT count(DISTINCT write_timestamp) FROM event_journal WHERE persistence_id LIKE"
+              + " 'Fabric%'");
     }
+  }
 
-    private long countFabricEntityWrites(String name) throws Exception {
-        var settings = TestJournals.file(directory.resolve(name));
-        try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"))) {
-            return ReconcilerFixtures.count(
-                    journal,
-                    "SELECT count(DISTINCT write_timestamp) FROM event_journal WHERE persistence_id LIKE 'Fabric%'");
-        }
+  @Override
+  RunResult run(String name, FabricFixture fabric, List<SignedRecord> stored) throws Exception {
+    var settings = TestJournals.file(directory.resolve(name));
+    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
+        var entities = new LocalEntityClient(journal, new EntityFactory("beijing", SIGNER))) {
+      var reconciler = new IntentReconciler(entities, "beijing", new Random(1));
+      reconciler.recoverRecords(stored);
+      var problems = reconciler.reconcile(ReconcilerFixtures.desiredState(fabric));
+      return new RunResult(
+          reconciler.published(), ReconcilerFixtures.countEvents(journal), problems);
     }
-
-    @Override
-    RunResult run(String name, FabricFixture fabric, List<SignedRecord> stored) throws Exception {
-        var settings = TestJournals.file(directory.resolve(name));
-        try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
-                var entities =
-                        new LocalEntityClient(journal, new EntityFactory("beijing", SIGNER))) {
-            var reconciler = new IntentReconciler(entities, "beijing", new Random(1));
-            reconciler.recoverRecords(stored);
-            var problems = reconciler.reconcile(ReconcilerFixtures.desiredState(fabric));
-            return new RunResult(
-                    reconciler.published(), ReconcilerFixtures.countEvents(journal), problems);
-        }
-    }
+  }
 }

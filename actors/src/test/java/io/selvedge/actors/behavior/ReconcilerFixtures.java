@@ -19,39 +19,37 @@ import java.util.TreeMap;
  * records and journal events.
  */
 public final class ReconcilerFixtures {
-    private ReconcilerFixtures() {}
+  private ReconcilerFixtures() {}
 
-    public static IntentReconciler.DesiredState desiredState(FabricFixture fabric) {
-        ReferenceAuthority.DesiredState desiredState = fabric.desiredState();
-        var keys = new TreeMap<String, NodeKeys>();
-        desiredState
-                .registrations()
-                .forEach((name, pair) ->
-                        keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
-        return new IntentReconciler.DesiredState(
-                desiredState.intent(), keys, desiredState.localRoutes());
-    }
+  public static IntentReconciler.DesiredState desiredState(FabricFixture fabric) {
+    ReferenceAuthority.DesiredState desiredState = fabric.desiredState();
+    var keys = new TreeMap<String, NodeKeys>();
+    desiredState
+        .registrations()
+        .forEach((name, pair) -> keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
+    return new IntentReconciler.DesiredState(
+        desiredState.intent(), keys, desiredState.localRoutes());
+  }
 
-    static <P extends Payload> List<P> payloads(Collection<SignedRecord> records, Class<P> type) {
-        return records.stream()
-                .map(record -> record.decode().map(DecodedRecord::payload).orElseThrow())
-                .filter(type::isInstance)
-                .map(type::cast)
-                .toList();
-    }
+  static <P extends Payload> List<P> payloads(Collection<SignedRecord> records, Class<P> type) {
+    return records.stream()
+        .map(record -> record.decode().map(DecodedRecord::payload).orElseThrow())
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
 
-    static long countEvents(Journal journal) throws SQLException {
-        return count(
-                journal,
-                "SELECT count(*) FROM event_journal WHERE persistence_id NOT LIKE '/sharding%'");
-    }
+  static long countEvents(Journal journal) throws SQLException {
+    return count(
+        journal, "SELECT count(*) FROM event_journal WHERE persistence_id NOT LIKE '/sharding%'");
+  }
 
-    static long count(Journal journal, String sql) throws SQLException {
-        try (var connection = journal.reads().getConnection();
-                var statement = connection.createStatement();
-                var rows = statement.executeQuery(sql)) {
-            rows.next();
-            return rows.getLong(1);
-        }
+  static long count(Journal journal, String sql) throws SQLException {
+    try (var connection = journal.reads().getConnection();
+        var statement = connection.createStatement();
+        var rows = statement.executeQuery(sql)) {
+      rows.next();
+      return rows.getLong(1);
     }
+  }
 }

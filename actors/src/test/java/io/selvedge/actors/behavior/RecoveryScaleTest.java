@@ -68,182 +68,175 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class RecoveryScaleTest {
-    private static final int NODES = Integer.getInteger("recovery.nodes", 200);
-    private static final Duration TIMEOUT = Duration.ofMinutes(5);
-    private static final int MAX_IN_FLIGHT = 64;
-    private static final CheapSigner SIGNER =
-            new CheapSigner(new RecordPublicKey(Bytes.of(new byte[32])));
+  private static final int NODES = Integer.getInteger("recovery.nodes", 200);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final int MAX_IN_FLIGHT = 64;
+  private static final CheapSigner SIGNER =
+      new CheapSigner(new RecordPublicKey(Bytes.of(new byte[32])));
 
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path tempDirectory;
-    private CloudNodeLocation location;
+  @TempDir private Path tempDirectory;
+  private CloudNodeLocation location;
 
-    @BeforeEach
-    void chooseLocation() throws IOException {
-        location = CloudNodeLocation.onLoopback("127.0.78.", 1, tempDirectory).getFirst();
+  @BeforeEach
+  void chooseLocation() throws IOException {
+    location = CloudNodeLocation.onLoopback("127.0.78.", 1, tempDirectory).getFirst();
+  }
+
+  @Test
+  void recoversAllNodeEntitiesFromH2() throws Exception {
+    recover("h2", TestJournals.file(tempDirectory));
+  }
+
+  @Test
+  void recoversAllNodeEntitiesFromPostgres() throws Exception {
+    recover("postgresql", TestJournals.server(POSTGRES.newDatabase(), tempDirectory));
+  }
+
+  private void recover(String database, JournalSettings settings) throws Exception {
+    long events = fill(settings);
+    withCloudNode(settings, (entities, _) -> queryAll(entities));
+    long started = System.nanoTime();
+    withCloudNode(
+        settings,
+        (_, granted) ->
+            await("all Node entities to recover")
+                .atMost(TIMEOUT)
+                .until(() -> granted.size() == NODES));
+    System.out.printf(
+        "FIGURE %s: %d Node entities with %d events recovered %.1f s after"
+            + " the start of their cloud node (target: 10000 in 60 s)%n",
+        database, NODES, events, (System.nanoTime() - started) / 1e9);
+  }
+
+  private interface EntityAction {
+    void run(EntityClient entities, Set<Subject> granted) throws Exception;
+  }
+
+  private void withCloudNode(JournalSettings settings, EntityAction action) throws Exception {
+    var granted = ConcurrentHashMap.<Subject>newKeySet();
+    try (var journal = Journal.open(settings, location.modeCheck())) {
+      var entities =
+          new ShardedEntities(
+              journal,
+              new EntityFactory("beijing", SIGNER),
+              records -> collectGranted(records, granted));
+      var node = new CloudNode(location, journal, entities.sharding());
+      try {
+        await().atMost(TIMEOUT).until(() -> node.up().size() == 1);
+        action.run(entities, granted);
+      } finally {
+        node.clusterManager.close();
+        await().atMost(TIMEOUT).until(() -> node.clusterManager.uptime().isZero());
+      }
     }
+  }
 
-    @Test
-    void recoversAllNodeEntitiesFromH2() throws Exception {
-        recover("h2", TestJournals.file(tempDirectory));
+  private static void collectGranted(List<SignedRecord> records, Set<Subject> granted) {
+    records.stream()
+        .map(SignedRecord::header)
+        .filter(header -> RecordType.NODE_GRANT.equals(header.type()))
+        .forEach(header -> granted.add(header.subject()));
+  }
+
+  private static CompletableFuture<?> query(EntityClient entities, int node) {
+    var id = new EntityId(EntityKind.NODE, new Subject("beijing", "u" + node).toString());
+    return entities.ask(id, new PublishedRecords.PageQuery(0)).toCompletableFuture();
+  }
+
+  /** Queries every Node entity, which starts the entity and makes cluster sharding remember it. */
+  private static void queryAll(EntityClient entities) {
+    // The member is Up some time before sharding has started on it.
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> query(entities, 0).get() != null);
+    var pending = new ArrayDeque<CompletionStage<?>>();
+    for (int node = 0; node < NODES; node++) {
+      pending.add(query(entities, node));
+      if (pending.size() >= MAX_IN_FLIGHT) {
+        pending.remove().toCompletableFuture().join();
+      }
     }
+    pending.forEach(each -> each.toCompletableFuture().join());
+  }
 
-    @Test
-    void recoversAllNodeEntitiesFromPostgres() throws Exception {
-        recover("postgresql", TestJournals.server(POSTGRES.newDatabase(), tempDirectory));
+  /**
+   * Fills the journal with the events of a newly created fabric, and returns the number of events.
+   */
+  private long fill(JournalSettings settings) throws Exception {
+    var authority = new InMemoryAuthority("beijing", SIGNER, new Random(1));
+    var keys = new TreeMap<String, NodeKeys>();
+    for (int node = 0; node < NODES; node++) {
+      keys.put("n" + node, keys(node));
     }
+    var router =
+        new IntentCommandRouter(intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
+    int before;
+    do {
+      before = authority.eventCount();
+      var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
+      for (var envelope :
+          router.fabricCommands(known, new TreeSet<>(), Bytes.of(new byte[32])).outgoing()) {
+        authority.send(envelope);
+        authority.settle();
+      }
+      authority
+          .directory()
+          .ifPresent(directory ->
+              router.route(directory, new AckedCommandCache()).outgoing().forEach(authority::send));
+      authority.settle();
+    } while (authority.eventCount() > before);
 
-    private void recover(String database, JournalSettings settings) throws Exception {
-        long events = fill(settings);
-        withCloudNode(settings, (entities, _) -> queryAll(entities));
-        long started = System.nanoTime();
-        withCloudNode(
-                settings,
-                (_, granted) ->
-                        await("all Node entities to recover")
-                                .atMost(TIMEOUT)
-                                .until(() -> granted.size() == NODES));
-        System.out.printf(
-                "FIGURE %s: %d Node entities with %d events recovered %.1f s after"
-                        + " the start of their cloud node (target: 10000 in 60 s)%n",
-                database, NODES, events, (System.nanoTime() - started) / 1e9);
+    var system = akka.actor.ActorSystem.create("rows", EventRowCodec.settings());
+    var rows = new EventRowCodec(system).rows(authority.history(), Instant.EPOCH, "test");
+    system.terminate();
+    var left = new ArrayDeque<BackupRow>(rows);
+    return JournalBackups.restore(settings, location.modeCheck(), left::poll);
+  }
+
+  private static Intent intent() {
+    var nodes = new TreeMap<String, NodeIntent>();
+    for (int node = 0; node < NODES; node++) {
+      nodes.put(
+          "n" + node,
+          new NodeIntent(
+              "n" + node,
+              "u" + node,
+              new TreeSet<>(Set.of(Role.EDGE)),
+              "site" + node / 10,
+              "",
+              "",
+              new TreeSet<>(),
+              List.of(),
+              new TreeSet<>(),
+              CloudToEdgeAccess.PODS_ONLY,
+              0));
     }
+    var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
+    return new Intent(
+        new FabricIntent(
+            "beijing",
+            new TreeSet<>(Set.of(pool.cidr())),
+            new TreeSet<>(Set.of(Cidr.parse("10.96.0.0/16"))),
+            new TreeMap<>(),
+            new TreeSet<>(Set.of(pool)),
+            null,
+            CloudNetwork.NONE,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false),
+        nodes,
+        new TreeMap<>(),
+        new TreeMap<>(),
+        ClusterSetIntent.NONE,
+        PolicyIntent.EMPTY);
+  }
 
-    private interface EntityAction {
-        void run(EntityClient entities, Set<Subject> granted) throws Exception;
-    }
-
-    private void withCloudNode(JournalSettings settings, EntityAction action) throws Exception {
-        var granted = ConcurrentHashMap.<Subject>newKeySet();
-        try (var journal = Journal.open(settings, location.modeCheck())) {
-            var entities =
-                    new ShardedEntities(
-                            journal,
-                            new EntityFactory("beijing", SIGNER),
-                            records -> collectGranted(records, granted));
-            var node = new CloudNode(location, journal, entities.sharding());
-            try {
-                await().atMost(TIMEOUT).until(() -> node.up().size() == 1);
-                action.run(entities, granted);
-            } finally {
-                node.clusterManager.close();
-                await().atMost(TIMEOUT).until(() -> node.clusterManager.uptime().isZero());
-            }
-        }
-    }
-
-    private static void collectGranted(List<SignedRecord> records, Set<Subject> granted) {
-        records.stream()
-                .map(SignedRecord::header)
-                .filter(header -> RecordType.NODE_GRANT.equals(header.type()))
-                .forEach(header -> granted.add(header.subject()));
-    }
-
-    private static CompletableFuture<?> query(EntityClient entities, int node) {
-        var id = new EntityId(EntityKind.NODE, new Subject("beijing", "u" + node).toString());
-        return entities.ask(id, new PublishedRecords.PageQuery(0)).toCompletableFuture();
-    }
-
-    /**
-     * Queries every Node entity, which starts the entity and makes cluster sharding remember it.
-     */
-    private static void queryAll(EntityClient entities) {
-        // The member is Up some time before sharding has started on it.
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> query(entities, 0).get() != null);
-        var pending = new ArrayDeque<CompletionStage<?>>();
-        for (int node = 0; node < NODES; node++) {
-            pending.add(query(entities, node));
-            if (pending.size() >= MAX_IN_FLIGHT) {
-                pending.remove().toCompletableFuture().join();
-            }
-        }
-        pending.forEach(each -> each.toCompletableFuture().join());
-    }
-
-    /**
-     * Fills the journal with the events of a newly created fabric, and returns the number of
-     * events.
-     */
-    private long fill(JournalSettings settings) throws Exception {
-        var authority = new InMemoryAuthority("beijing", SIGNER, new Random(1));
-        var keys = new TreeMap<String, NodeKeys>();
-        for (int node = 0; node < NODES; node++) {
-            keys.put("n" + node, keys(node));
-        }
-        var router =
-                new IntentCommandRouter(
-                        intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
-        int before;
-        do {
-            before = authority.eventCount();
-            var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
-            for (var envelope :
-                    router.fabricCommands(known, new TreeSet<>(), Bytes.of(new byte[32]))
-                            .outgoing()) {
-                authority.send(envelope);
-                authority.settle();
-            }
-            authority
-                    .directory()
-                    .ifPresent(directory ->
-                            router.route(directory, new AckedCommandCache())
-                                    .outgoing()
-                                    .forEach(authority::send));
-            authority.settle();
-        } while (authority.eventCount() > before);
-
-        var system = akka.actor.ActorSystem.create("rows", EventRowCodec.settings());
-        var rows = new EventRowCodec(system).rows(authority.history(), Instant.EPOCH, "test");
-        system.terminate();
-        var left = new ArrayDeque<BackupRow>(rows);
-        return JournalBackups.restore(settings, location.modeCheck(), left::poll);
-    }
-
-    private static Intent intent() {
-        var nodes = new TreeMap<String, NodeIntent>();
-        for (int node = 0; node < NODES; node++) {
-            nodes.put(
-                    "n" + node,
-                    new NodeIntent(
-                            "n" + node,
-                            "u" + node,
-                            new TreeSet<>(Set.of(Role.EDGE)),
-                            "site" + node / 10,
-                            "",
-                            "",
-                            new TreeSet<>(),
-                            List.of(),
-                            new TreeSet<>(),
-                            CloudToEdgeAccess.PODS_ONLY,
-                            0));
-        }
-        var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
-        return new Intent(
-                new FabricIntent(
-                        "beijing",
-                        new TreeSet<>(Set.of(pool.cidr())),
-                        new TreeSet<>(Set.of(Cidr.parse("10.96.0.0/16"))),
-                        new TreeMap<>(),
-                        new TreeSet<>(Set.of(pool)),
-                        null,
-                        CloudNetwork.NONE,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false),
-                nodes,
-                new TreeMap<>(),
-                new TreeMap<>(),
-                ClusterSetIntent.NONE,
-                PolicyIntent.EMPTY);
-    }
-
-    private static NodeKeys keys(int node) {
-        byte[] key = new byte[91];
-        key[0] = 1;
-        key[1] = (byte) (node >> 8);
-        key[2] = (byte) node;
-        var record = java.util.Arrays.copyOf(key, 32);
-        return new NodeKeys(new RecordPublicKey(Bytes.of(record)), new IkeKey(Bytes.of(key)));
-    }
+  private static NodeKeys keys(int node) {
+    byte[] key = new byte[91];
+    key[0] = 1;
+    key[1] = (byte) (node >> 8);
+    key[2] = (byte) node;
+    var record = java.util.Arrays.copyOf(key, 32);
+    return new NodeKeys(new RecordPublicKey(Bytes.of(record)), new IkeKey(Bytes.of(key)));
+  }
 }

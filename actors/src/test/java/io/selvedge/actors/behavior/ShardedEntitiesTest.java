@@ -9,13 +9,13 @@ import io.selvedge.actors.sharding.EntityShardingConfig.PassivationPolicy;
 import org.junit.jupiter.api.Test;
 
 class ShardedEntitiesTest {
-    @Test
-    void passivatesServiceEntitiesOnlyOnSingleCloudNode() {
-        assertThat(ShardedEntities.retention(EntityKind.SERVICE, true))
-                .isInstanceOf(PassivationPolicy.PassivateWhenIdle.class);
-        assertThat(ShardedEntities.retention(EntityKind.SERVICE, false))
-                .isInstanceOf(PassivationPolicy.NeverPassivate.class);
-        assertThat(ShardedEntities.retention(EntityKind.NODE, true))
-                .isInstanceOf(PassivationPolicy.NeverPassivate.class);
-    }
+  @Test
+  void passivatesServiceEntitiesOnlyOnSingleCloudNode() {
+    assertThat(ShardedEntities.retention(EntityKind.SERVICE, true))
+        .isInstanceOf(PassivationPolicy.PassivateWhenIdle.class);
+    assertThat(ShardedEntities.retention(EntityKind.SERVICE, false))
+        .isInstanceOf(PassivationPolicy.NeverPassivate.class);
+    assertThat(ShardedEntities.retention(EntityKind.NODE, true))
+        .isInstanceOf(PassivationPolicy.NeverPassivate.class);
+  }
 }

@@ -21,39 +21,36 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SnapshotScheduleTest {
-    @ParameterizedTest
-    @CsvSource({"0,1000", "1999,1000", "2000,2000", "10000,8000"})
-    void snapshotsALargerFabricLessOften(int nodes, int interval) {
-        var entity = new FabricEntity(FabricFixture.signer());
-        var state =
-                entity.evolve(
-                        entity.empty(),
-                        new FabricEvent.Created("beijing", 1, Cidr.parse("100.64.0.0/16")));
-        for (int i = 0; i < nodes; i++) {
-            state = entity.evolve(state, new FabricEvent.NodeAdded("n" + i, "uid-" + i, 1));
-        }
-
-        assertThat(SnapshotSchedule.interval(state)).isEqualTo(interval);
+  @ParameterizedTest
+  @CsvSource({"0,1000", "1999,1000", "2000,2000", "10000,8000"})
+  void snapshotsALargerFabricLessOften(int nodes, int interval) {
+    var entity = new FabricEntity(FabricFixture.signer());
+    var state =
+        entity.evolve(
+            entity.empty(), new FabricEvent.Created("beijing", 1, Cidr.parse("100.64.0.0/16")));
+    for (int i = 0; i < nodes; i++) {
+      state = entity.evolve(state, new FabricEvent.NodeAdded("n" + i, "uid-" + i, 1));
     }
 
-    @ParameterizedTest
-    @CsvSource({"2,100", "1600,200", "10000,800"})
-    void snapshotsANodeWithMorePeersLessOften(int peers, int interval) {
-        var entity = new NodeEntity(new Subject("beijing", "connector"), FabricFixture.signer());
-        var state = entity.evolve(entity.empty(), new NodeEvent.EpochOpened(1, 7, Instant.EPOCH));
-        for (int i = 1; i <= peers; i++) {
-            var report =
-                    new Report.Tunnel(
-                            new Subject("beijing", "uid-" + i),
-                            Report.TunnelStage.PLANNED,
-                            Report.PathKind.NONE,
-                            ReportCause.of("planned"));
-            var what = new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, report);
-            state =
-                    entity.evolve(
-                            state, new NodeEvent.Reported(new ReportId(1, i), what, Instant.EPOCH));
-        }
+    assertThat(SnapshotSchedule.interval(state)).isEqualTo(interval);
+  }
 
-        assertThat(SnapshotSchedule.interval(state)).isEqualTo(interval);
+  @ParameterizedTest
+  @CsvSource({"2,100", "1600,200", "10000,800"})
+  void snapshotsANodeWithMorePeersLessOften(int peers, int interval) {
+    var entity = new NodeEntity(new Subject("beijing", "connector"), FabricFixture.signer());
+    var state = entity.evolve(entity.empty(), new NodeEvent.EpochOpened(1, 7, Instant.EPOCH));
+    for (int i = 1; i <= peers; i++) {
+      var report =
+          new Report.Tunnel(
+              new Subject("beijing", "uid-" + i),
+              Report.TunnelStage.PLANNED,
+              Report.PathKind.NONE,
+              ReportCause.of("planned"));
+      var what = new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, report);
+      state = entity.evolve(state, new NodeEvent.Reported(new ReportId(1, i), what, Instant.EPOCH));
     }
+
+    assertThat(SnapshotSchedule.interval(state)).isEqualTo(interval);
+  }
 }

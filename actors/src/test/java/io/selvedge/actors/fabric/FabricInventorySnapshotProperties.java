@@ -17,52 +17,49 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class FabricInventorySnapshotProperties {
-    private static final Initialized EMPTY_FABRIC =
-            new Initialized(
-                    "beijing",
-                    new AllocationTable(Cidr.parse("100.71.0.0/16")),
-                    PublishedRecordVersions.EMPTY.inEpoch(1));
+  private static final Initialized EMPTY_FABRIC =
+      new Initialized(
+          "beijing",
+          new AllocationTable(Cidr.parse("100.71.0.0/16")),
+          PublishedRecordVersions.EMPTY.inEpoch(1));
 
-    @Property(tries = 200)
-    void assemblesCompleteDirectoryFromPagesOfAnySize(
-            @ForAll @IntRange(max = 40) int nodes,
-            @ForAll @IntRange(max = 20) int services,
-            @ForAll @IntRange(min = 1, max = 1_000) int size) {
-        var state = state(nodes, services);
+  @Property(tries = 200)
+  void assemblesCompleteDirectoryFromPagesOfAnySize(
+      @ForAll @IntRange(max = 40) int nodes,
+      @ForAll @IntRange(max = 20) int services,
+      @ForAll @IntRange(min = 1, max = 1_000) int size) {
+    var state = state(nodes, services);
 
-        var read = FabricInventorySnapshot.PageQuery.FIRST.of(state, size);
-        int pages = 1;
-        while (!read.isComplete()) {
-            read = read.with(read.next().of(state, size));
-            assertThat(++pages).isLessThanOrEqualTo(nodes + services + 1);
-        }
-
-        assertThat(read.members()).isEqualTo(state.members());
-        assertThat(read.resources()).isEqualTo(state.resources());
+    var read = FabricInventorySnapshot.PageQuery.FIRST.of(state, size);
+    int pages = 1;
+    while (!read.isComplete()) {
+      read = read.with(read.next().of(state, size));
+      assertThat(++pages).isLessThanOrEqualTo(nodes + services + 1);
     }
 
-    @Example
-    void detectsChangesBetweenPages() {
-        var before = FabricInventorySnapshot.PageQuery.FIRST.of(state(30, 0), 1_000);
+    assertThat(read.members()).isEqualTo(state.members());
+    assertThat(read.resources()).isEqualTo(state.resources());
+  }
 
-        assertThat(
-                        before.sameVersionAs(
-                                FabricInventorySnapshot.PageQuery.FIRST.of(state(30, 0), 100)))
-                .isTrue();
-        assertThat(
-                        before.sameVersionAs(
-                                FabricInventorySnapshot.PageQuery.FIRST.of(state(31, 0), 1_000)))
-                .isFalse();
-    }
+  @Example
+  void detectsChangesBetweenPages() {
+    var before = FabricInventorySnapshot.PageQuery.FIRST.of(state(30, 0), 1_000);
 
-    private static Initialized state(int nodes, int services) {
-        var state = EMPTY_FABRIC;
-        for (int node = 0; node < nodes; node++) {
-            state = state.with("node" + node, new Member("uid-" + node, node % 3 > 0, 1));
-        }
-        for (int service = 0; service < services; service++) {
-            state = state.with(new EntityId(EntityKind.SERVICE, "shop/till" + service));
-        }
-        return state;
+    assertThat(before.sameVersionAs(FabricInventorySnapshot.PageQuery.FIRST.of(state(30, 0), 100)))
+        .isTrue();
+    assertThat(
+            before.sameVersionAs(FabricInventorySnapshot.PageQuery.FIRST.of(state(31, 0), 1_000)))
+        .isFalse();
+  }
+
+  private static Initialized state(int nodes, int services) {
+    var state = EMPTY_FABRIC;
+    for (int node = 0; node < nodes; node++) {
+      state = state.with("node" + node, new Member("uid-" + node, node % 3 > 0, 1));
     }
+    for (int service = 0; service < services; service++) {
+      state = state.with(new EntityId(EntityKind.SERVICE, "shop/till" + service));
+    }
+    return state;
+  }
 }

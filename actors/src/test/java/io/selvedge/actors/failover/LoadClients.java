@@ -33,147 +33,144 @@ import java.util.function.Consumer;
  * retried.
  */
 final class LoadClients {
-    private static final int COMMUNITIES = 6;
-    private static final Duration COMMUNITY_INTERVAL = Duration.ofMillis(400);
-    private static final Duration FABRIC_INTERVAL = Duration.ofSeconds(1);
+  private static final int COMMUNITIES = 6;
+  private static final Duration COMMUNITY_INTERVAL = Duration.ofMillis(400);
+  private static final Duration FABRIC_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * The number of revision bits that are encoded in the members of a Community, one member per
-     * set bit.
-     */
-    private static final int REVISION_BITS = 20;
+  /**
+   * The number of revision bits that are encoded in the members of a Community, one member per set
+   * bit.
+   */
+  private static final int REVISION_BITS = 20;
 
-    private final EntityClient entities;
-    private final String name;
-    private final Consumer<CloudProcessMessage> output;
-    private final ScheduledExecutorService threads =
-            Executors.newScheduledThreadPool(
-                    COMMUNITIES + 1, Thread.ofPlatform().daemon().name("client").factory());
-    private volatile boolean stopped;
+  private final EntityClient entities;
+  private final String name;
+  private final Consumer<CloudProcessMessage> output;
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(
+          COMMUNITIES + 1, Thread.ofPlatform().daemon().name("client").factory());
+  private volatile boolean stopped;
 
-    /**
-     * Creates the clients without starting them.
-     *
-     * @param node the name of the cloud node; the process id is appended, so that a restarted node
-     *     uses different Communities
-     */
-    LoadClients(EntityClient entities, String node, Consumer<CloudProcessMessage> output) {
-        this.entities = entities;
-        this.name = node + "-" + ProcessHandle.current().pid();
-        this.output = output;
+  /**
+   * Creates the clients without starting them.
+   *
+   * @param node the name of the cloud node; the process id is appended, so that a restarted node
+   *     uses different Communities
+   */
+  LoadClients(EntityClient entities, String node, Consumer<CloudProcessMessage> output) {
+    this.entities = entities;
+    this.name = node + "-" + ProcessHandle.current().pid();
+    this.output = output;
+  }
+
+  void start() {
+    for (int i = 1; i <= COMMUNITIES; i++) {
+      repeat(COMMUNITY_INTERVAL, new CommunityClient("load-" + name + "-" + i));
+    }
+    repeat(FABRIC_INTERVAL, new FabricClient());
+  }
+
+  /** Stops the clients from sending new requests. */
+  void stop() {
+    stopped = true;
+  }
+
+  private void repeat(Duration interval, Runnable change) {
+    var _ =
+        threads.scheduleWithFixedDelay(
+            () -> {
+              if (!stopped) {
+                change.run();
+              }
+            },
+            0,
+            interval.toMillis(),
+            TimeUnit.MILLISECONDS);
+  }
+
+  /** Repeatedly declares a Community, with members that encode the current revision. */
+  private final class CommunityClient implements Runnable {
+    private final String community;
+    private long revision = 1;
+
+    CommunityClient(String community) {
+      this.community = community;
     }
 
-    void start() {
-        for (int i = 1; i <= COMMUNITIES; i++) {
-            repeat(COMMUNITY_INTERVAL, new CommunityClient("load-" + name + "-" + i));
+    @Override
+    public void run() {
+      var desired = new Community(community, members(revision));
+      var version = new IntentVersion(1, revision);
+      var envelope =
+          new CommandEnvelope(community, new ResourceCommand.SetDesiredState(version, desired));
+      try {
+        var outcome = entities.send(envelope).toCompletableFuture().get();
+        // The event count is 0 if an earlier attempt succeeded but its reply was lost.
+        output.accept(
+            new CloudProcessMessage.Reply(
+                persistenceId(envelope.to()), outcome.decided(), revision));
+        revision++;
+      } catch (ExecutionException unanswered) {
+        // The next run retries the same command.
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private static SortedSet<Subject> members(long revision) {
+      var members = new TreeSet<Subject>();
+      for (int bit = 0; bit < REVISION_BITS; bit++) {
+        if ((revision >> bit & 1) == 1) {
+          members.add(new Subject(CloudMain.FABRIC, "member" + bit));
         }
-        repeat(FABRIC_INTERVAL, new FabricClient());
+      }
+      return members;
+    }
+  }
+
+  /**
+   * Repeatedly applies a random desired state to the whole fabric, competing with the clients on
+   * other nodes.
+   */
+  private final class FabricClient implements Runnable {
+    private final Random random = new Random();
+    private final IntentReconciler reconciler =
+        new IntentReconciler(new ReportingClient(), CloudMain.FABRIC, random);
+
+    @Override
+    public void run() {
+      var fabric =
+          FabricFixture.generate(random).community(name, random.nextInt(6), random.nextInt(6));
+      try {
+        var _ = reconciler.reconcile(ReconcilerFixtures.desiredState(fabric));
+      } catch (IntentReconciler.NoReplyException noReply) {
+        // The next run reconciles all entities again.
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Passes the reconciler's commands to the entities and reports each reply to the test. */
+  private final class ReportingClient implements EntityClient {
+    @Override
+    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
+      return entities
+          .send(envelope)
+          .thenApply(outcome -> {
+            output.accept(
+                new CloudProcessMessage.Reply(persistenceId(envelope.to()), outcome.decided(), 0));
+            return outcome;
+          });
     }
 
-    /** Stops the clients from sending new requests. */
-    void stop() {
-        stopped = true;
+    @Override
+    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+      return entities.ask(entity, query);
     }
+  }
 
-    private void repeat(Duration interval, Runnable change) {
-        var _ =
-                threads.scheduleWithFixedDelay(
-                        () -> {
-                            if (!stopped) {
-                                change.run();
-                            }
-                        },
-                        0,
-                        interval.toMillis(),
-                        TimeUnit.MILLISECONDS);
-    }
-
-    /** Repeatedly declares a Community, with members that encode the current revision. */
-    private final class CommunityClient implements Runnable {
-        private final String community;
-        private long revision = 1;
-
-        CommunityClient(String community) {
-            this.community = community;
-        }
-
-        @Override
-        public void run() {
-            var desired = new Community(community, members(revision));
-            var version = new IntentVersion(1, revision);
-            var envelope =
-                    new CommandEnvelope(
-                            community, new ResourceCommand.SetDesiredState(version, desired));
-            try {
-                var outcome = entities.send(envelope).toCompletableFuture().get();
-                // The event count is 0 if an earlier attempt succeeded but its reply was lost.
-                output.accept(
-                        new CloudProcessMessage.Reply(
-                                persistenceId(envelope.to()), outcome.decided(), revision));
-                revision++;
-            } catch (ExecutionException unanswered) {
-                // The next run retries the same command.
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-
-        private static SortedSet<Subject> members(long revision) {
-            var members = new TreeSet<Subject>();
-            for (int bit = 0; bit < REVISION_BITS; bit++) {
-                if ((revision >> bit & 1) == 1) {
-                    members.add(new Subject(CloudMain.FABRIC, "member" + bit));
-                }
-            }
-            return members;
-        }
-    }
-
-    /**
-     * Repeatedly applies a random desired state to the whole fabric, competing with the clients on
-     * other nodes.
-     */
-    private final class FabricClient implements Runnable {
-        private final Random random = new Random();
-        private final IntentReconciler reconciler =
-                new IntentReconciler(new ReportingClient(), CloudMain.FABRIC, random);
-
-        @Override
-        public void run() {
-            var fabric =
-                    FabricFixture.generate(random)
-                            .community(name, random.nextInt(6), random.nextInt(6));
-            try {
-                var _ = reconciler.reconcile(ReconcilerFixtures.desiredState(fabric));
-            } catch (IntentReconciler.NoReplyException noReply) {
-                // The next run reconciles all entities again.
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    /** Passes the reconciler's commands to the entities and reports each reply to the test. */
-    private final class ReportingClient implements EntityClient {
-        @Override
-        public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
-            return entities.send(envelope)
-                    .thenApply(outcome -> {
-                        output.accept(
-                                new CloudProcessMessage.Reply(
-                                        persistenceId(envelope.to()), outcome.decided(), 0));
-                        return outcome;
-                    });
-        }
-
-        @Override
-        public <R extends QueryResult> CompletionStage<R> ask(
-                EntityId entity, EntityQuery<R> query) {
-            return entities.ask(entity, query);
-        }
-    }
-
-    private static String persistenceId(EntityId entity) {
-        return PersistenceIds.of(entity).id();
-    }
+  private static String persistenceId(EntityId entity) {
+    return PersistenceIds.of(entity).id();
+  }
 }

@@ -17,178 +17,177 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class H2JournalTest extends JournalContract {
-    @Override
-    JournalSettings settings(Path directory) {
-        return TestJournals.file(directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) {
+    return TestJournals.file(directory);
+  }
 
-    @Test
-    void keepsCommittedDataWhenProcessIsKilled(@TempDir Path directory) throws Exception {
-        var holder = JournalLockingProcess.fork(directory.resolve("journal"));
-        holder.destroyForcibly().waitFor();
-        try (var journal = open(directory);
-                var connection = journal.reads().getConnection();
-                var statement = connection.createStatement();
-                var rows =
-                        statement.executeQuery("SELECT node FROM authority_node ORDER BY node")) {
-            rows.next();
-            assertThat(rows.getString(1)).isEqualTo("c1");
-            assertThat(rows.next()).as("the killed process had registered itself").isTrue();
-            assertThat(rows.getString(1)).isEqualTo("other");
+  @Test
+  void keepsCommittedDataWhenProcessIsKilled(@TempDir Path directory) throws Exception {
+    var holder = JournalLockingProcess.fork(directory.resolve("journal"));
+    holder.destroyForcibly().waitFor();
+    try (var journal = open(directory);
+        var connection = journal.reads().getConnection();
+        var statement = connection.createStatement();
+        var rows = statement.executeQuery("SELECT node FROM authority_node ORDER BY node")) {
+      rows.next();
+      assertThat(rows.getString(1)).isEqualTo("c1");
+      assertThat(rows.next()).as("the killed process had registered itself").isTrue();
+      assertThat(rows.getString(1)).isEqualTo("other");
+    }
+  }
+
+  /** H2 closes its file in this way after a write fails because the disk is full. */
+  @Test
+  void reportsFileThatH2ClosedUnexpectedly(@TempDir Path directory) throws Exception {
+    var journal = open(directory);
+    try (journal;
+        var connection = JournalDataSource.of(settings(directory)).connect()) {
+      assertThat(journal.closedFile()).isNull();
+      connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
+      assertThat(journal.closedFile()).startsWith(directory);
+    }
+    assertThat(journal.closedFile()).as("after the journal was closed normally").isNull();
+  }
+
+  @Test
+  void releasesLocksOfOpenTransactionWhenPoolCloses(@TempDir Path directory) throws Exception {
+    var insert = "INSERT INTO written VALUES ('it')";
+    try (var journal = open(directory);
+        var connection = journal.reads().getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("CREATE TABLE written (what VARCHAR(10) PRIMARY KEY)");
+      try (var other = open(directory)) {
+        var borrowed = other.reads().getConnection();
+        borrowed.setAutoCommit(false);
+        borrowed.createStatement().execute(insert);
+      }
+
+      assertThat(statement.executeUpdate(insert)).isEqualTo(1);
+    }
+  }
+
+  /**
+   * The threads of a connection pool are interrupted in this way when an actor system terminates
+   * during a write.
+   */
+  @Test
+  void staysUsableAfterWriterIsInterrupted(@TempDir Path directory) throws Exception {
+    try (var journal = open(directory);
+        var other = journal.reads().getConnection();
+        var reader = other.createStatement()) {
+      reader.execute("CREATE TABLE written (what VARCHAR(10))");
+      var writer = Thread.ofPlatform().start(() -> writeInterrupted(journal.reads()));
+      writer.join();
+
+      reader.execute("INSERT INTO written VALUES ('after')");
+      try (var rows = reader.executeQuery("SELECT COUNT(*) FROM written")) {
+        rows.next();
+        assertThat(rows.getInt(1)).isEqualTo(2);
+      }
+    }
+  }
+
+  /**
+   * Without a range condition on the tag table, an authority with 10,000 services spends half a CPU
+   * core on empty polls.
+   */
+  @Test
+  void pollsForNewEventsWithoutScanningOldTags(@TempDir Path directory) throws Exception {
+    try (var journal = open(directory);
+        var connection = journal.reads().getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("SET QUERY_STATISTICS TRUE");
+      var kit =
+          ActorTestKit.create(
+              journal
+                  .settings()
+                  .withFallback(ConfigFactory.parseString("akka.actor.provider = local"))
+                  .withFallback(ConfigFactory.load()));
+      try {
+        PersistenceQuery.get(kit.system())
+            .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier())
+            .currentEventsByTag("any", Offset.noOffset())
+            .run(kit.system())
+            .toCompletableFuture()
+            .get();
+      } finally {
+        kit.shutdownTestKit();
+      }
+      try (var rows =
+          statement.executeQuery(
+              "SELECT SQL_STATEMENT FROM INFORMATION_SCHEMA.QUERY_STATISTICS WHERE SQL_STATEMENT"
+                  + " LIKE 'select%event_tag%'")) {
+        assertThat(rows.next()).isTrue();
+        assertThat(rows.getString(1)).contains("\"event_id\" > ?", "\"event_id\" <= ?");
+      }
+    }
+  }
+
+  /** Every write is synced, so each additional write would delay all entities. */
+  @Test
+  void writesATransactionOfManyEventsAtOnce(@TempDir Path directory) throws Exception {
+    try (var journal = open(directory);
+        var connection = journal.reads().getConnection();
+        var statement = connection.createStatement()) {
+      long before = setting(connection, "info.FILE_WRITE");
+
+      statement.execute(
+          """
+          INSERT INTO event_journal (persistence_id, sequence_number, writer,
+            event_ser_id, event_ser_manifest, event_payload)
+          SELECT 'node', X, 'writer', 1, 'event', STRINGTOUTF8(REPEAT('x', 4000))
+          FROM SYSTEM_RANGE(1, 400)
+          """);
+
+      assertThat(setting(connection, "info.FILE_WRITE") - before).isLessThan(8);
+      assertThat(setting(connection, "MAX_LENGTH_INPLACE_LOB")).isGreaterThan(4000);
+    }
+  }
+
+  /** A projection would skip an event whose ordering number is not higher than its offset. */
+  @Test
+  void ordersNewEventsLastAfterACrash(@TempDir Path directory) throws Exception {
+    var source = JournalDataSource.of(settings(directory));
+    JournalSchema.migrate(source);
+    long last = 0;
+    for (int run = 0; run < 3; run++) {
+
+      try (var connection = source.connect()) {
+        for (int event = 0; event < 40; event++) {
+          Sql.update(
+              connection,
+              "INSERT INTO event_journal (persistence_id, sequence_number, writer,"
+                  + " event_ser_id, event_ser_manifest, event_payload)"
+                  + " VALUES ('node', ?, 'writer', 1, 'event', ?)",
+              ++last,
+              new byte[1000]);
         }
+        connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
+      }
     }
-
-    /** H2 closes its file in this way after a write fails because the disk is full. */
-    @Test
-    void reportsFileThatH2ClosedUnexpectedly(@TempDir Path directory) throws Exception {
-        var journal = open(directory);
-        try (journal;
-                var connection = JournalDataSource.of(settings(directory)).connect()) {
-            assertThat(journal.closedFile()).isNull();
-            connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
-            assertThat(journal.closedFile()).startsWith(directory);
-        }
-        assertThat(journal.closedFile()).as("after the journal was closed normally").isNull();
+    try (var connection = source.connect()) {
+      var sql = "SELECT sequence_number FROM event_journal ORDER BY ordering";
+      assertThat(Sql.query(connection, sql, row -> row.getLong(1))).hasSize(120).isSorted();
     }
+  }
 
-    @Test
-    void releasesLocksOfOpenTransactionWhenPoolCloses(@TempDir Path directory) throws Exception {
-        var insert = "INSERT INTO written VALUES ('it')";
-        try (var journal = open(directory);
-                var connection = journal.reads().getConnection();
-                var statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE written (what VARCHAR(10) PRIMARY KEY)");
-            try (var other = open(directory)) {
-                var borrowed = other.reads().getConnection();
-                borrowed.setAutoCommit(false);
-                borrowed.createStatement().execute(insert);
-            }
+  private static long setting(Connection connection, String name) throws SQLException {
+    var sql = "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = ?";
+    return Sql.query(connection, sql, row -> row.getLong(1), name).getFirst();
+  }
 
-            assertThat(statement.executeUpdate(insert)).isEqualTo(1);
-        }
+  private static Journal open(Path directory) throws JournalException {
+    return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  }
+
+  private static void writeInterrupted(DataSource database) {
+    try (var connection = database.getConnection();
+        var statement = connection.createStatement()) {
+      Thread.currentThread().interrupt();
+      statement.execute("INSERT INTO written VALUES ('meanwhile')");
+    } catch (SQLException failed) {
+      throw new IllegalStateException(failed);
     }
-
-    /**
-     * The threads of a connection pool are interrupted in this way when an actor system terminates
-     * during a write.
-     */
-    @Test
-    void staysUsableAfterWriterIsInterrupted(@TempDir Path directory) throws Exception {
-        try (var journal = open(directory);
-                var other = journal.reads().getConnection();
-                var reader = other.createStatement()) {
-            reader.execute("CREATE TABLE written (what VARCHAR(10))");
-            var writer = Thread.ofPlatform().start(() -> writeInterrupted(journal.reads()));
-            writer.join();
-
-            reader.execute("INSERT INTO written VALUES ('after')");
-            try (var rows = reader.executeQuery("SELECT COUNT(*) FROM written")) {
-                rows.next();
-                assertThat(rows.getInt(1)).isEqualTo(2);
-            }
-        }
-    }
-
-    /**
-     * Without a range condition on the tag table, an authority with 10,000 services spends half a
-     * CPU core on empty polls.
-     */
-    @Test
-    void pollsForNewEventsWithoutScanningOldTags(@TempDir Path directory) throws Exception {
-        try (var journal = open(directory);
-                var connection = journal.reads().getConnection();
-                var statement = connection.createStatement()) {
-            statement.execute("SET QUERY_STATISTICS TRUE");
-            var kit =
-                    ActorTestKit.create(
-                            journal.settings()
-                                    .withFallback(
-                                            ConfigFactory.parseString(
-                                                    "akka.actor.provider = local"))
-                                    .withFallback(ConfigFactory.load()));
-            try {
-                PersistenceQuery.get(kit.system())
-                        .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier())
-                        .currentEventsByTag("any", Offset.noOffset())
-                        .run(kit.system())
-                        .toCompletableFuture()
-                        .get();
-            } finally {
-                kit.shutdownTestKit();
-            }
-            try (var rows =
-                    statement.executeQuery(
-                            "SELECT SQL_STATEMENT FROM INFORMATION_SCHEMA.QUERY_STATISTICS WHERE SQL_STATEMENT LIKE 'select%event_tag%'")) {
-                assertThat(rows.next()).isTrue();
-                assertThat(rows.getString(1)).contains("\"event_id\" > ?", "\"event_id\" <= ?");
-            }
-        }
-    }
-
-    /** Every write is synced, so each additional write would delay all entities. */
-    @Test
-    void writesATransactionOfManyEventsAtOnce(@TempDir Path directory) throws Exception {
-        try (var journal = open(directory);
-                var connection = journal.reads().getConnection();
-                var statement = connection.createStatement()) {
-            long before = setting(connection, "info.FILE_WRITE");
-
-            statement.execute(
-                    """
-                    INSERT INTO event_journal (persistence_id, sequence_number, writer,
-                      event_ser_id, event_ser_manifest, event_payload)
-                    SELECT 'node', X, 'writer', 1, 'event', STRINGTOUTF8(REPEAT('x', 4000))
-                    FROM SYSTEM_RANGE(1, 400)
-                    """);
-
-            assertThat(setting(connection, "info.FILE_WRITE") - before).isLessThan(8);
-            assertThat(setting(connection, "MAX_LENGTH_INPLACE_LOB")).isGreaterThan(4000);
-        }
-    }
-
-    /** A projection would skip an event whose ordering number is not higher than its offset. */
-    @Test
-    void ordersNewEventsLastAfterACrash(@TempDir Path directory) throws Exception {
-        var source = JournalDataSource.of(settings(directory));
-        JournalSchema.migrate(source);
-        long last = 0;
-        for (int run = 0; run < 3; run++) {
-
-            try (var connection = source.connect()) {
-                for (int event = 0; event < 40; event++) {
-                    Sql.update(
-                            connection,
-                            "INSERT INTO event_journal (persistence_id, sequence_number, writer,"
-                                    + " event_ser_id, event_ser_manifest, event_payload)"
-                                    + " VALUES ('node', ?, 'writer', 1, 'event', ?)",
-                            ++last,
-                            new byte[1000]);
-                }
-                connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
-            }
-        }
-        try (var connection = source.connect()) {
-            var sql = "SELECT sequence_number FROM event_journal ORDER BY ordering";
-            assertThat(Sql.query(connection, sql, row -> row.getLong(1))).hasSize(120).isSorted();
-        }
-    }
-
-    private static long setting(Connection connection, String name) throws SQLException {
-        var sql = "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = ?";
-        return Sql.query(connection, sql, row -> row.getLong(1), name).getFirst();
-    }
-
-    private static Journal open(Path directory) throws JournalException {
-        return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
-    }
-
-    private static void writeInterrupted(DataSource database) {
-        try (var connection = database.getConnection();
-                var statement = connection.createStatement()) {
-            Thread.currentThread().interrupt();
-            statement.execute("INSERT INTO written VALUES ('meanwhile')");
-        } catch (SQLException failed) {
-            throw new IllegalStateException(failed);
-        }
-    }
+  }
 }

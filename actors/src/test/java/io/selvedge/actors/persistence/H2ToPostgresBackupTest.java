@@ -17,28 +17,27 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("postgres")
 @SharesFixture("postgres")
 class H2ToPostgresBackupTest extends BackupContract {
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @Override
-    JournalSettings from(Path directory) {
-        return TestJournals.file(directory);
-    }
+  @Override
+  JournalSettings from(Path directory) {
+    return TestJournals.file(directory);
+  }
 
-    @Override
-    JournalSettings to(Path directory) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
-    }
+  @Override
+  JournalSettings to(Path directory) throws IOException {
+    return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
+  }
 
-    @Test
-    void rejectsImportWhileAuthorityIsRunning() throws Exception {
-        var to = to(directory.resolve("to"));
-        try (var _ = Journal.open(to, TestJournals.singleNode("c1"))) {
-            assertThatThrownBy(() -> fill(to, sampleHistory()))
-                    .isInstanceOfSatisfying(
-                            JournalException.class,
-                            rejected -> assertThat(rejected.isInUse()).isTrue());
-        }
-        fill(to, sampleHistory());
-        assertThat(rows(export(to))).hasSize(sampleHistory().size());
+  @Test
+  void rejectsImportWhileAuthorityIsRunning() throws Exception {
+    var to = to(directory.resolve("to"));
+    try (var _ = Journal.open(to, TestJournals.singleNode("c1"))) {
+      assertThatThrownBy(() -> fill(to, sampleHistory()))
+          .isInstanceOfSatisfying(
+              JournalException.class, rejected -> assertThat(rejected.isInUse()).isTrue());
     }
+    fill(to, sampleHistory());
+    assertThat(rows(export(to))).hasSize(sampleHistory().size());
+  }
 }

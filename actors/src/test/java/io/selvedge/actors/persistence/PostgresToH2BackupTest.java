@@ -17,37 +17,34 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("postgres")
 @SharesFixture("postgres")
 class PostgresToH2BackupTest extends BackupContract {
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @Override
-    JournalSettings to(Path directory) {
-        return TestJournals.file(directory);
-    }
+  @Override
+  JournalSettings to(Path directory) {
+    return TestJournals.file(directory);
+  }
 
-    @Override
-    JournalSettings from(Path directory) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
-    }
+  @Override
+  JournalSettings from(Path directory) throws IOException {
+    return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
+  }
 
-    /**
-     * Only one process can open an H2 file, so the export requests the backup from that process.
-     */
-    @Test
-    void exportsButDoesNotImportWhileAnotherProcessUsesH2() throws Exception {
-        var to = to(directory.resolve("to"));
-        fill(to, sampleHistory());
-        var holder = JournalLockingProcess.fork(directory.resolve("to").resolve("journal"));
-        try {
-            assertThat(rows(export(to))).hasSize(sampleHistory().size());
-            assertThatThrownBy(() -> fill(to, sampleHistory()))
-                    .isInstanceOfSatisfying(
-                            JournalException.class,
-                            rejected -> assertThat(rejected.isInUse()).isTrue());
-        } finally {
-            holder.destroyForcibly().waitFor();
-        }
-        assertThat(rows(export(to)))
-                .as("with a stale export socket left by the killed process")
-                .hasSize(sampleHistory().size());
+  /** Only one process can open an H2 file, so the export requests the backup from that process. */
+  @Test
+  void exportsButDoesNotImportWhileAnotherProcessUsesH2() throws Exception {
+    var to = to(directory.resolve("to"));
+    fill(to, sampleHistory());
+    var holder = JournalLockingProcess.fork(directory.resolve("to").resolve("journal"));
+    try {
+      assertThat(rows(export(to))).hasSize(sampleHistory().size());
+      assertThatThrownBy(() -> fill(to, sampleHistory()))
+          .isInstanceOfSatisfying(
+              JournalException.class, rejected -> assertThat(rejected.isInUse()).isTrue());
+    } finally {
+      holder.destroyForcibly().waitFor();
     }
+    assertThat(rows(export(to)))
+        .as("with a stale export socket left by the killed process")
+        .hasSize(sampleHistory().size());
+  }
 }

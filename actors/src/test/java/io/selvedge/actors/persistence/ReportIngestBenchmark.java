@@ -32,101 +32,88 @@ import java.util.concurrent.CompletionStage;
  * 400. Runs on H2 and PostgreSQL, with commits that are flushed to disk.
  */
 final class ReportIngestBenchmark {
-    private static final int NODES = 200;
-    private static final int BATCHES = 6;
-    private static final int BATCH_SIZE = 50;
-    private static final int PEERS = 4;
-    private static final int ROW_BYTES = 400;
-    private static final int REPORTS = NODES * BATCHES * BATCH_SIZE;
+  private static final int NODES = 200;
+  private static final int BATCHES = 6;
+  private static final int BATCH_SIZE = 50;
+  private static final int PEERS = 4;
+  private static final int ROW_BYTES = 400;
+  private static final int REPORTS = NODES * BATCHES * BATCH_SIZE;
 
-    private ReportIngestBenchmark() {}
+  private ReportIngestBenchmark() {}
 
-    public static void main(String[] arguments) throws Exception {
-        DatabaseBenchmarks.measure(ReportIngestBenchmark::measure);
+  public static void main(String[] arguments) throws Exception {
+    DatabaseBenchmarks.measure(ReportIngestBenchmark::measure);
+  }
+
+  private static void measure(String database, JournalSettings settings) throws Exception {
+    try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
+        var entities =
+            new LocalEntityClient(journal, new EntityFactory("beijing", FabricFixture.signer()))) {
+      report(entities, "warm", 2);
+      double own =
+          DatabaseBenchmarks.perSecond(REPORTS, () -> report(entities, "own", Integer.MAX_VALUE));
+      double tunnels = DatabaseBenchmarks.perSecond(REPORTS, () -> report(entities, "tunnels", 2));
+      double raw =
+          DatabaseBenchmarks.perSecond(
+              REPORTS, () -> JournalWriteBenchmark.raw(journal, REPORTS, ROW_BYTES));
+      System.out.printf(
+          "%s: %.0f reports/s from %d nodes, %.0f when half are tunnel"
+              + " reports, %.0f rows/s inserted in batches of %d%n",
+          database, own, NODES, tunnels, raw, JournalWriteBenchmark.BATCH_SIZE);
     }
+  }
 
-    private static void measure(String database, JournalSettings settings) throws Exception {
-        try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
-                var entities =
-                        new LocalEntityClient(
-                                journal, new EntityFactory("beijing", FabricFixture.signer()))) {
-            report(entities, "warm", 2);
-            double own =
-                    DatabaseBenchmarks.perSecond(
-                            REPORTS, () -> report(entities, "own", Integer.MAX_VALUE));
-            double tunnels =
-                    DatabaseBenchmarks.perSecond(REPORTS, () -> report(entities, "tunnels", 2));
-            double raw =
-                    DatabaseBenchmarks.perSecond(
-                            REPORTS, () -> JournalWriteBenchmark.raw(journal, REPORTS, ROW_BYTES));
-            System.out.printf(
-                    "%s: %.0f reports/s from %d nodes, %.0f when half are tunnel"
-                            + " reports, %.0f rows/s inserted in batches of %d%n",
-                    database, own, NODES, tunnels, raw, JournalWriteBenchmark.BATCH_SIZE);
-        }
-    }
-
-    private static void report(LocalEntityClient entities, String prefix, int tunnelEvery) {
-        var done = new ArrayList<CompletableFuture<Void>>();
-        for (int n = 0; n < NODES; n++) {
-            var node = new Subject("beijing", prefix + n);
-            var last =
-                    send(
-                            entities,
-                            node,
-                            new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), Instant.now()));
-            for (int b = 0; b < BATCHES; b++) {
-                var batch = batch(node, 1 + b * BATCH_SIZE, tunnelEvery);
-                last =
-                        last.thenCompose(_ ->
-                                send(
-                                        entities,
-                                        node,
-                                        new NodeCommand.AcceptReports(batch, Instant.now())));
-            }
-            done.add(
-                    last.thenAccept(
-                                    receipt -> {
-                                        if (!receipt.equals(
-                                                new ReportAck.Journaled(1, BATCHES * BATCH_SIZE))) {
-                                            throw new IllegalStateException(
-                                                    node
-                                                            + " received an unexpected receipt: "
-                                                            + receipt);
-                                        }
-                                    })
-                            .toCompletableFuture());
-        }
-        CompletableFuture.allOf(done.toArray(CompletableFuture[]::new)).join();
-    }
-
-    private static CompletionStage<ReportAck> send(
-            LocalEntityClient entities, Subject node, NodeCommand command) {
-        return entities.send(new CommandEnvelope(node.toString(), command))
-                .thenApply(outcome -> {
-                    var receipt = outcome.receipt();
-                    if (receipt == null) {
-                        throw new IllegalStateException(node + " received no receipt");
+  private static void report(LocalEntityClient entities, String prefix, int tunnelEvery) {
+    var done = new ArrayList<CompletableFuture<Void>>();
+    for (int n = 0; n < NODES; n++) {
+      var node = new Subject("beijing", prefix + n);
+      var last =
+          send(entities, node, new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), Instant.now()));
+      for (int b = 0; b < BATCHES; b++) {
+        var batch = batch(node, 1 + b * BATCH_SIZE, tunnelEvery);
+        last =
+            last.thenCompose(
+                _ -> send(entities, node, new NodeCommand.AcceptReports(batch, Instant.now())));
+      }
+      done.add(
+          last.thenAccept(
+                  receipt -> {
+                    if (!receipt.equals(new ReportAck.Journaled(1, BATCHES * BATCH_SIZE))) {
+                      throw new IllegalStateException(
+                          node + " received an unexpected receipt: " + receipt);
                     }
-                    return receipt;
-                });
+                  })
+              .toCompletableFuture());
     }
+    CompletableFuture.allOf(done.toArray(CompletableFuture[]::new)).join();
+  }
 
-    private static Batch batch(Subject node, long first, int tunnelEvery) {
-        var cause =
-                ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
-        var reports = new ArrayList<TimestampedReport>();
-        for (int i = 0; i < BATCH_SIZE; i++) {
-            var peer = new Subject(node.cluster(), node.uid() + "-peer" + i % PEERS);
-            reports.add(
-                    new TimestampedReport(
-                            Instant.now(),
-                            new HybridTimestamp(first + i, 0),
-                            i % tunnelEvery == 1
-                                    ? new Report.Tunnel(
-                                            peer, TunnelStage.RELAYED, PathKind.RELAY, cause)
-                                    : new Report.PlanChanged(3, 1, cause)));
-        }
-        return new Batch(1, 1, first, reports);
+  private static CompletionStage<ReportAck> send(
+      LocalEntityClient entities, Subject node, NodeCommand command) {
+    return entities
+        .send(new CommandEnvelope(node.toString(), command))
+        .thenApply(outcome -> {
+          var receipt = outcome.receipt();
+          if (receipt == null) {
+            throw new IllegalStateException(node + " received no receipt");
+          }
+          return receipt;
+        });
+  }
+
+  private static Batch batch(Subject node, long first, int tunnelEvery) {
+    var cause = ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
+    var reports = new ArrayList<TimestampedReport>();
+    for (int i = 0; i < BATCH_SIZE; i++) {
+      var peer = new Subject(node.cluster(), node.uid() + "-peer" + i % PEERS);
+      reports.add(
+          new TimestampedReport(
+              Instant.now(),
+              new HybridTimestamp(first + i, 0),
+              i % tunnelEvery == 1
+                  ? new Report.Tunnel(peer, TunnelStage.RELAYED, PathKind.RELAY, cause)
+                  : new Report.PlanChanged(3, 1, cause)));
     }
+    return new Batch(1, 1, first, reports);
+  }
 }

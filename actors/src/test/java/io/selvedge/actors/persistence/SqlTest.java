@@ -9,19 +9,19 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
 class SqlTest {
-    @Test
-    void bindsParametersInOrderIncludingNull() throws SQLException {
-        try (var connection = DriverManager.getConnection("jdbc:h2:mem:")) {
-            Sql.update(connection, "CREATE TABLE node (id BIGINT, name VARCHAR(10))");
-            Sql.update(connection, "INSERT INTO node VALUES (?, ?)", 1L, "edge1");
-            try (var insert = connection.prepareStatement("INSERT INTO node VALUES (?, ?)")) {
-                Sql.bind(insert, 2L, null).executeUpdate();
-            }
+  @Test
+  void bindsParametersInOrderIncludingNull() throws SQLException {
+    try (var connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+      Sql.update(connection, "CREATE TABLE node (id BIGINT, name VARCHAR(10))");
+      Sql.update(connection, "INSERT INTO node VALUES (?, ?)", 1L, "edge1");
+      try (var insert = connection.prepareStatement("INSERT INTO node VALUES (?, ?)")) {
+        Sql.bind(insert, 2L, null).executeUpdate();
+      }
 
-            var sql = "SELECT id, name FROM node WHERE id >= ? ORDER BY id";
-            Sql.RowMapper<String> text = row -> row.getLong(1) + " " + row.getString(2);
-            assertThat(Sql.query(connection, sql, text, 1)).containsExactly("1 edge1", "2 null");
-            assertThat(Sql.query(connection, sql, text, 3)).isEmpty();
-        }
+      var sql = "SELECT id, name FROM node WHERE id >= ? ORDER BY id";
+      Sql.RowMapper<String> text = row -> row.getLong(1) + " " + row.getString(2);
+      assertThat(Sql.query(connection, sql, text, 1)).containsExactly("1 edge1", "2 null");
+      assertThat(Sql.query(connection, sql, text, 3)).isEmpty();
     }
+  }
 }

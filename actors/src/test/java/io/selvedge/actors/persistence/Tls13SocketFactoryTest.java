@@ -28,61 +28,59 @@ import org.junit.jupiter.api.Test;
  * protocol up to the TLS handshake and then disconnects.
  */
 class Tls13SocketFactoryTest {
-    private static final int REQUEST_LENGTH = 8;
+  private static final int REQUEST_LENGTH = 8;
 
-    private final SSLContext tls = tls();
+  private final SSLContext tls = tls();
 
-    @Test
-    void rejectsTlsVersionsBelow13() throws Exception {
-        assertThat(negotiatedVersion("TLSv1.3")).isEqualTo("TLSv1.3");
-        assertThatThrownBy(() -> negotiatedVersion("TLSv1.2"))
-                .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("TLSv1.3");
+  @Test
+  void rejectsTlsVersionsBelow13() throws Exception {
+    assertThat(negotiatedVersion("TLSv1.3")).isEqualTo("TLSv1.3");
+    assertThatThrownBy(() -> negotiatedVersion("TLSv1.2"))
+        .isInstanceOf(ExecutionException.class)
+        .hasMessageContaining("TLSv1.3");
+  }
+
+  private String negotiatedVersion(String version) throws Exception {
+    try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      var handshake = new FutureTask<>(() -> acceptHandshake(server, version));
+      Thread.ofVirtual().start(handshake);
+      var url =
+          "postgresql://127.0.0.1:%d/d?user=u&sslmode=require".formatted(server.getLocalPort());
+      var dataSource = JournalDataSource.of(JournalSettings.parse(url, "", Path.of("none")));
+      assertThatThrownBy(dataSource::connect).isInstanceOf(JournalException.class);
+      return handshake.get();
     }
+  }
 
-    private String negotiatedVersion(String version) throws Exception {
-        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var handshake = new FutureTask<>(() -> acceptHandshake(server, version));
-            Thread.ofVirtual().start(handshake);
-            var url =
-                    "postgresql://127.0.0.1:%d/d?user=u&sslmode=require"
-                            .formatted(server.getLocalPort());
-            var dataSource = JournalDataSource.of(JournalSettings.parse(url, "", Path.of("none")));
-            assertThatThrownBy(dataSource::connect).isInstanceOf(JournalException.class);
-            return handshake.get();
-        }
+  private String acceptHandshake(ServerSocket server, String version) throws Exception {
+    try (var client = server.accept()) {
+      client.getInputStream().readNBytes(REQUEST_LENGTH);
+      client.getOutputStream().write('S');
+      var secured = (SSLSocket) tls.getSocketFactory().createSocket(client, null, true);
+      secured.setEnabledProtocols(new String[] {version});
+      secured.startHandshake();
+      return secured.getSession().getProtocol();
     }
+  }
 
-    private String acceptHandshake(ServerSocket server, String version) throws Exception {
-        try (var client = server.accept()) {
-            client.getInputStream().readNBytes(REQUEST_LENGTH);
-            client.getOutputStream().write('S');
-            var secured = (SSLSocket) tls.getSocketFactory().createSocket(client, null, true);
-            secured.setEnabledProtocols(new String[] {version});
-            secured.startHandshake();
-            return secured.getSession().getProtocol();
-        }
+  private static SSLContext tls() {
+    try {
+      var random = new SecureRandom();
+      var keys = IkeKeys.generate(random);
+      var ca = CertificateAuthority.create("test", Instant.now(), random);
+      var holder =
+          new CertificateAuthority.CertificateSubject("test", "db", IpAddress.parse("127.0.0.1"));
+      var certificate = ca.issue(holder, keys.ikeKey(), Instant.now(), random);
+      var identity = new TlsIdentity(keys.privateKey(), certificate, ca.certificate());
+      var store = KeyStore.getInstance("PKCS12");
+      store.load(new ByteArrayInputStream(identity.keyStore("test")), "test".toCharArray());
+      var managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+      managers.init(store, "test".toCharArray());
+      var context = SSLContext.getInstance("TLS");
+      context.init(managers.getKeyManagers(), null, null);
+      return context;
+    } catch (Exception impossible) {
+      throw new IllegalStateException(impossible);
     }
-
-    private static SSLContext tls() {
-        try {
-            var random = new SecureRandom();
-            var keys = IkeKeys.generate(random);
-            var ca = CertificateAuthority.create("test", Instant.now(), random);
-            var holder =
-                    new CertificateAuthority.CertificateSubject(
-                            "test", "db", IpAddress.parse("127.0.0.1"));
-            var certificate = ca.issue(holder, keys.ikeKey(), Instant.now(), random);
-            var identity = new TlsIdentity(keys.privateKey(), certificate, ca.certificate());
-            var store = KeyStore.getInstance("PKCS12");
-            store.load(new ByteArrayInputStream(identity.keyStore("test")), "test".toCharArray());
-            var managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            managers.init(store, "test".toCharArray());
-            var context = SSLContext.getInstance("TLS");
-            context.init(managers.getKeyManagers(), null, null);
-            return context;
-        } catch (Exception impossible) {
-            throw new IllegalStateException(impossible);
-        }
-    }
+  }
 }

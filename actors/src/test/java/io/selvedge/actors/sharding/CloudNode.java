@@ -31,97 +31,96 @@ import org.jspecify.annotations.Nullable;
  * partitioned from the other nodes.
  */
 public final class CloudNode {
-    public final Journal journal;
-    public final AuthoritySharding sharding;
-    public final AkkaClusterManager clusterManager;
-    private final CloudNodeLocation location;
-    private volatile @Nullable ActorSystem system;
-    private volatile boolean isPartitioned;
+  public final Journal journal;
+  public final AuthoritySharding sharding;
+  public final AkkaClusterManager clusterManager;
+  private final CloudNodeLocation location;
+  private volatile @Nullable ActorSystem system;
+  private volatile boolean isPartitioned;
 
-    /** Creates and starts the node. */
-    public CloudNode(CloudNodeLocation location, Journal journal, AuthoritySharding sharding) {
-        this.location = location;
-        this.journal = journal;
-        this.sharding = sharding;
-        var settings =
-                new AkkaClusterSettings(
-                        location.address(),
-                        location.port(),
-                        true,
-                        location.stores(),
-                        new TlsPeerCheck((_, _) -> true));
-        this.clusterManager =
-                AkkaClusterManager.start(
-                        settings, AkkaClusterTimings.defaults(), new PartitionableSharding());
+  /** Creates and starts the node. */
+  public CloudNode(CloudNodeLocation location, Journal journal, AuthoritySharding sharding) {
+    this.location = location;
+    this.journal = journal;
+    this.sharding = sharding;
+    var settings =
+        new AkkaClusterSettings(
+            location.address(),
+            location.port(),
+            true,
+            location.stores(),
+            new TlsPeerCheck((_, _) -> true));
+    this.clusterManager =
+        AkkaClusterManager.start(
+            settings, AkkaClusterTimings.defaults(), new PartitionableSharding());
 
-        clusterManager.update(location.all());
+    clusterManager.update(location.all());
+  }
+
+  public ActorSystem system() {
+    var current = system;
+    if (current == null) {
+      throw new IllegalStateException(location.address() + " has not started");
+    }
+    return current;
+  }
+
+  /** Returns the addresses of the members that this node sees as Up and reachable. */
+  public SortedSet<String> up() {
+    return clusterManager.members().stream()
+        .filter(member -> member.status().equals("Up") && member.reachable())
+        .map(AkkaClusterMember::address)
+        .map(address -> address.substring(0, address.lastIndexOf(':')))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Blocks Akka cluster traffic between this node and all others, in both directions. The partition
+   * persists if the actor system restarts.
+   */
+  public void partition() {
+    isPartitioned = true;
+    location.all().forEach(other -> throttle(other, Blackhole$.MODULE$));
+  }
+
+  public void heal() {
+    isPartitioned = false;
+    location.all().forEach(other -> throttle(other, Unthrottled$.MODULE$));
+  }
+
+  private void throttle(IpAddress other, ThrottleMode mode) {
+    var peer = new Address("akka", AkkaClusterManager.SYSTEM, other.toString(), location.port());
+    if (system() instanceof ExtendedActorSystem extended
+        && extended.provider() instanceof RemoteActorRefProvider remote
+        && !other.equals(location.address())) {
+      var command = new SetThrottle(peer, Direction.Both$.MODULE$, mode);
+      var _ = remote.transport().managementCommand(command);
+    }
+  }
+
+  /**
+   * Wraps the production sharding component and enables Artery's test mode, which allows traffic to
+   * be blocked.
+   */
+  private final class PartitionableSharding implements AkkaClusterComponent {
+    @Override
+    public Config settings() {
+      return ConfigFactory.parseString("akka.remote.artery.advanced.test-mode = on")
+          .withFallback(sharding.settings());
     }
 
-    public ActorSystem system() {
-        var current = system;
-        if (current == null) {
-            throw new IllegalStateException(location.address() + " has not started");
-        }
-        return current;
+    @Override
+    public void startOn(akka.actor.typed.ActorSystem<?> started) {
+      system = started.classicSystem();
+      if (isPartitioned) {
+        partition();
+      }
+      sharding.startOn(started);
     }
 
-    /** Returns the addresses of the members that this node sees as Up and reachable. */
-    public SortedSet<String> up() {
-        return clusterManager.members().stream()
-                .filter(member -> member.status().equals("Up") && member.reachable())
-                .map(AkkaClusterMember::address)
-                .map(address -> address.substring(0, address.lastIndexOf(':')))
-                .collect(Collectors.toCollection(TreeSet::new));
+    @Override
+    public boolean mayForm() {
+      return sharding.mayForm();
     }
-
-    /**
-     * Blocks Akka cluster traffic between this node and all others, in both directions. The
-     * partition persists if the actor system restarts.
-     */
-    public void partition() {
-        isPartitioned = true;
-        location.all().forEach(other -> throttle(other, Blackhole$.MODULE$));
-    }
-
-    public void heal() {
-        isPartitioned = false;
-        location.all().forEach(other -> throttle(other, Unthrottled$.MODULE$));
-    }
-
-    private void throttle(IpAddress other, ThrottleMode mode) {
-        var peer =
-                new Address("akka", AkkaClusterManager.SYSTEM, other.toString(), location.port());
-        if (system() instanceof ExtendedActorSystem extended
-                && extended.provider() instanceof RemoteActorRefProvider remote
-                && !other.equals(location.address())) {
-            var command = new SetThrottle(peer, Direction.Both$.MODULE$, mode);
-            var _ = remote.transport().managementCommand(command);
-        }
-    }
-
-    /**
-     * Wraps the production sharding component and enables Artery's test mode, which allows traffic
-     * to be blocked.
-     */
-    private final class PartitionableSharding implements AkkaClusterComponent {
-        @Override
-        public Config settings() {
-            return ConfigFactory.parseString("akka.remote.artery.advanced.test-mode = on")
-                    .withFallback(sharding.settings());
-        }
-
-        @Override
-        public void startOn(akka.actor.typed.ActorSystem<?> started) {
-            system = started.classicSystem();
-            if (isPartitioned) {
-                partition();
-            }
-            sharding.startOn(started);
-        }
-
-        @Override
-        public boolean mayForm() {
-            return sharding.mayForm();
-        }
-    }
+  }
 }

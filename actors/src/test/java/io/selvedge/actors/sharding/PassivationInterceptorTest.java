@@ -42,163 +42,163 @@ import org.junit.jupiter.api.io.TempDir;
  * signal.
  */
 class PassivationInterceptorTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration IDLE_TIMEOUT = Duration.ofMillis(300);
-    private static final EntityShardingConfig.PassivationPolicy SHORT_RETENTION =
-            new EntityShardingConfig.PassivationPolicy.PassivateWhenIdle(IDLE_TIMEOUT);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration IDLE_TIMEOUT = Duration.ofMillis(300);
+  private static final EntityShardingConfig.PassivationPolicy SHORT_RETENTION =
+      new EntityShardingConfig.PassivationPolicy.PassivateWhenIdle(IDLE_TIMEOUT);
 
-    @TempDir private Path directory;
-    private final AtomicInteger starts = new AtomicInteger();
-    private Journal journal;
+  @TempDir private Path directory;
+  private final AtomicInteger starts = new AtomicInteger();
+  private Journal journal;
 
-    @SuppressWarnings("NullAway.Init") // each test calls start() first
-    private ActorSystem<Void> system;
+  @SuppressWarnings("NullAway.Init") // each test calls start() first
+  private ActorSystem<Void> system;
 
-    @BeforeEach
-    void open() throws Exception {
-        journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  @BeforeEach
+  void open() throws Exception {
+    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+    journal.close();
+  }
+
+  @Test
+  void passivatesIdleEntityAndRecoversItsState() {
+    assertPassivatesAndRecovers(Counter::create);
+  }
+
+  @Test
+  void passivatesEntityThatIgnoresStopSignal() {
+    assertPassivatesAndRecovers(id -> ignoringStop(Counter.create(id)));
+  }
+
+  private void assertPassivatesAndRecovers(Function<String, Behavior<Counter.Command>> entity) {
+    var kind = kind(SHORT_RETENTION, entity);
+    var sharding = start(kind);
+    count(sharding, kind, "1");
+    await()
+        .atMost(TIMEOUT)
+        .ignoreException(CompletionException.class)
+        .until(() -> inMemory(kind) == 0);
+    // If recovery takes longer than the idle timeout, one request can start the entity several
+    // times.
+    var before = starts.get();
+    assertThat(count(sharding, kind, "2").count()).isEqualTo(2);
+    assertThat(starts).hasValueGreaterThan(before);
+  }
+
+  @Test
+  void startsRememberedEntityAfterRestartWithoutRequest() {
+    var kind = kind(new EntityShardingConfig.PassivationPolicy.NeverPassivate(), Counter::create);
+    count(start(kind), kind, "1");
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+    assertThat(starts).hasValue(1);
+    start(kind);
+    await().atMost(TIMEOUT).until(() -> starts.get() == 2);
+  }
+
+  private AuthoritySharding start(EntityShardingConfig<Counter.Command> kind) {
+    var sharding =
+        new AuthoritySharding(journal, List.of(kind), CloudNodes.HMAC_KEY, Duration.ofMillis(500));
+    var config =
+        ConfigFactory.parseString(
+                """
+                akka.actor.provider = cluster
+                akka.cluster.roles = [cloud]
+                akka.cluster.jmx.enabled = off
+                akka.remote.artery.canonical { hostname = 127.0.79.20, port = 0 }
+                akka.loglevel = ERROR
+                """)
+            .withFallback(sharding.settings())
+            .withFallback(ConfigFactory.load());
+    system = ActorSystem.create(Behaviors.<Void>empty(), "selvedge", config);
+    sharding.startOn(system);
+    var cluster = Cluster.get(system);
+    cluster.manager().tell(Join.create(cluster.selfMember().address()));
+    return sharding;
+  }
+
+  private EntityShardingConfig<Counter.Command> kind(
+      EntityShardingConfig.PassivationPolicy retention,
+      Function<String, Behavior<Counter.Command>> entity) {
+    return new EntityShardingConfig<>(
+        Counter.KEY,
+        retention,
+        context -> {
+          starts.incrementAndGet();
+          return entity.apply(context.getEntityId());
+        });
+  }
+
+  /**
+   * Wraps an entity so that it ignores the stop signal, which can happen if the entity restarts
+   * while it is being passivated.
+   */
+  private static Behavior<Counter.Command> ignoringStop(Behavior<Counter.Command> entity) {
+    return Behaviors.intercept(IgnoreStopInterceptor::new, entity);
+  }
+
+  private static final class IgnoreStopInterceptor
+      extends BehaviorInterceptor<Counter.Command, Counter.Command> {
+    IgnoreStopInterceptor() {
+      super(Counter.Command.class);
     }
 
-    @AfterEach
-    void close() throws Exception {
-        system.terminate();
-        system.getWhenTerminated().toCompletableFuture().join();
-        journal.close();
+    @Override
+    public Behavior<Counter.Command> aroundReceive(
+        TypedActorContext<Counter.Command> context,
+        Counter.Command message,
+        ReceiveTarget<Counter.Command> target) {
+      return target.apply(context, message);
     }
 
-    @Test
-    void passivatesIdleEntityAndRecoversItsState() {
-        assertPassivatesAndRecovers(Counter::create);
+    @Override
+    public Behavior<Counter.Command> aroundSignal(
+        TypedActorContext<Counter.Command> context,
+        Signal signal,
+        SignalTarget<Counter.Command> target) {
+      return signal instanceof PoisonPill ? Behaviors.same() : target.apply(context, signal);
     }
+  }
 
-    @Test
-    void passivatesEntityThatIgnoresStopSignal() {
-        assertPassivatesAndRecovers(id -> ignoringStop(Counter.create(id)));
+  /** Returns the number of entities in memory. */
+  private int inMemory(EntityShardingConfig<Counter.Command> kind) {
+    var state =
+        AskPattern.<ClusterShardingQuery, CurrentShardRegionState>ask(
+            ClusterSharding.get(system).shardState(),
+            to -> new GetShardRegionState(kind.key(), to),
+            ASK_TIMEOUT,
+            system.scheduler());
+    return state.toCompletableFuture().join().getShards().stream()
+        .mapToInt(shard -> shard.getEntityIds().size())
+        .sum();
+  }
+
+  private static State count(
+      AuthoritySharding sharding, EntityShardingConfig<Counter.Command> kind, String cause) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                sharding
+                    .entity(kind, "a")
+                    .flatMap(entity -> ask(entity, to -> new Counter.Count(cause, to))),
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private static Optional<State> ask(
+      EntityRef<Counter.Command> entity, Function<ActorRef<State>, Counter.Command> message) {
+    try {
+      return Optional.of(entity.ask(message, ASK_TIMEOUT).toCompletableFuture().join());
+    } catch (CompletionException unanswered) {
+      return Optional.empty();
     }
-
-    private void assertPassivatesAndRecovers(Function<String, Behavior<Counter.Command>> entity) {
-        var kind = kind(SHORT_RETENTION, entity);
-        var sharding = start(kind);
-        count(sharding, kind, "1");
-        await().atMost(TIMEOUT)
-                .ignoreException(CompletionException.class)
-                .until(() -> inMemory(kind) == 0);
-        // If recovery takes longer than the idle timeout, one request can start the entity several
-        // times.
-        var before = starts.get();
-        assertThat(count(sharding, kind, "2").count()).isEqualTo(2);
-        assertThat(starts).hasValueGreaterThan(before);
-    }
-
-    @Test
-    void startsRememberedEntityAfterRestartWithoutRequest() {
-        var kind =
-                kind(new EntityShardingConfig.PassivationPolicy.NeverPassivate(), Counter::create);
-        count(start(kind), kind, "1");
-        system.terminate();
-        system.getWhenTerminated().toCompletableFuture().join();
-        assertThat(starts).hasValue(1);
-        start(kind);
-        await().atMost(TIMEOUT).until(() -> starts.get() == 2);
-    }
-
-    private AuthoritySharding start(EntityShardingConfig<Counter.Command> kind) {
-        var sharding =
-                new AuthoritySharding(
-                        journal, List.of(kind), CloudNodes.HMAC_KEY, Duration.ofMillis(500));
-        var config =
-                ConfigFactory.parseString(
-                                """
-                                akka.actor.provider = cluster
-                                akka.cluster.roles = [cloud]
-                                akka.cluster.jmx.enabled = off
-                                akka.remote.artery.canonical { hostname = 127.0.79.20, port = 0 }
-                                akka.loglevel = ERROR
-                                """)
-                        .withFallback(sharding.settings())
-                        .withFallback(ConfigFactory.load());
-        system = ActorSystem.create(Behaviors.<Void>empty(), "selvedge", config);
-        sharding.startOn(system);
-        var cluster = Cluster.get(system);
-        cluster.manager().tell(Join.create(cluster.selfMember().address()));
-        return sharding;
-    }
-
-    private EntityShardingConfig<Counter.Command> kind(
-            EntityShardingConfig.PassivationPolicy retention,
-            Function<String, Behavior<Counter.Command>> entity) {
-        return new EntityShardingConfig<>(
-                Counter.KEY,
-                retention,
-                context -> {
-                    starts.incrementAndGet();
-                    return entity.apply(context.getEntityId());
-                });
-    }
-
-    /**
-     * Wraps an entity so that it ignores the stop signal, which can happen if the entity restarts
-     * while it is being passivated.
-     */
-    private static Behavior<Counter.Command> ignoringStop(Behavior<Counter.Command> entity) {
-        return Behaviors.intercept(IgnoreStopInterceptor::new, entity);
-    }
-
-    private static final class IgnoreStopInterceptor
-            extends BehaviorInterceptor<Counter.Command, Counter.Command> {
-        IgnoreStopInterceptor() {
-            super(Counter.Command.class);
-        }
-
-        @Override
-        public Behavior<Counter.Command> aroundReceive(
-                TypedActorContext<Counter.Command> context,
-                Counter.Command message,
-                ReceiveTarget<Counter.Command> target) {
-            return target.apply(context, message);
-        }
-
-        @Override
-        public Behavior<Counter.Command> aroundSignal(
-                TypedActorContext<Counter.Command> context,
-                Signal signal,
-                SignalTarget<Counter.Command> target) {
-            return signal instanceof PoisonPill ? Behaviors.same() : target.apply(context, signal);
-        }
-    }
-
-    /** Returns the number of entities in memory. */
-    private int inMemory(EntityShardingConfig<Counter.Command> kind) {
-        var state =
-                AskPattern.<ClusterShardingQuery, CurrentShardRegionState>ask(
-                        ClusterSharding.get(system).shardState(),
-                        to -> new GetShardRegionState(kind.key(), to),
-                        ASK_TIMEOUT,
-                        system.scheduler());
-        return state.toCompletableFuture().join().getShards().stream()
-                .mapToInt(shard -> shard.getEntityIds().size())
-                .sum();
-    }
-
-    private static State count(
-            AuthoritySharding sharding, EntityShardingConfig<Counter.Command> kind, String cause) {
-        return await().atMost(TIMEOUT)
-                .until(
-                        () ->
-                                sharding.entity(kind, "a")
-                                        .flatMap(entity ->
-                                                ask(entity, to -> new Counter.Count(cause, to))),
-                        Optional::isPresent)
-                .orElseThrow();
-    }
-
-    private static Optional<State> ask(
-            EntityRef<Counter.Command> entity, Function<ActorRef<State>, Counter.Command> message) {
-        try {
-            return Optional.of(entity.ask(message, ASK_TIMEOUT).toCompletableFuture().join());
-        } catch (CompletionException unanswered) {
-            return Optional.empty();
-        }
-    }
+  }
 }

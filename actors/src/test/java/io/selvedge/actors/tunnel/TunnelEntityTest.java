@@ -22,88 +22,82 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which events a Tunnel entity journals for the reports from the two ends of its tunnel. */
 class TunnelEntityTest {
-    private static final Subject ONE = Subject.parse("beijing/uid-1");
-    private static final Subject OTHER = Subject.parse("beijing/uid-2");
+  private static final Subject ONE = Subject.parse("beijing/uid-1");
+  private static final Subject OTHER = Subject.parse("beijing/uid-2");
 
-    private final TunnelEntity entity = new TunnelEntity();
-    private TunnelState state = entity.empty();
-    private long reports;
-    private HybridTimestamp clock = new HybridTimestamp(500, 0);
-    private ReportCause cause = ReportCause.of("a rule");
+  private final TunnelEntity entity = new TunnelEntity();
+  private TunnelState state = entity.empty();
+  private long reports;
+  private HybridTimestamp clock = new HybridTimestamp(500, 0);
+  private ReportCause cause = ReportCause.of("a rule");
 
-    @Test
-    void healthKeepsTheReportedStage() {
-        submit(ONE, TunnelStage.ESTABLISHED);
-        var down =
-                new TunnelEvent.HealthChanged(
-                        new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply"),
-                        report(ONE, TunnelStage.LOST).origin());
-        var command = new TunnelCommand.DeliverReports(OTHER, List.of(down, down));
-        assertThat(entity.decide(state, command).events()).containsExactly(down);
-        assertThat(entity.evolve(state, down).ends().values())
-                .containsExactly(
-                        new TunnelState.ReportedStage(TunnelStage.ESTABLISHED, down.origin()));
-    }
+  @Test
+  void healthKeepsTheReportedStage() {
+    submit(ONE, TunnelStage.ESTABLISHED);
+    var down =
+        new TunnelEvent.HealthChanged(
+            new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply"),
+            report(ONE, TunnelStage.LOST).origin());
+    var command = new TunnelCommand.DeliverReports(OTHER, List.of(down, down));
+    assertThat(entity.decide(state, command).events()).containsExactly(down);
+    assertThat(entity.evolve(state, down).ends().values())
+        .containsExactly(new TunnelState.ReportedStage(TunnelStage.ESTABLISHED, down.origin()));
+  }
 
-    @Test
-    void ignoresRemovalOfUnreportedTunnel() {
-        assertThat(submit(ONE, TunnelStage.REMOVED)).isEmpty();
-        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.REMOVED, TunnelStage.REMOVED))
-                .extracting(StageChanged::stage)
-                .containsExactly(TunnelStage.PLANNED, TunnelStage.REMOVED);
-        assertThat(submit(OTHER, TunnelStage.REMOVED))
-                .as("the other end never reported the tunnel")
-                .isEmpty();
-    }
+  @Test
+  void ignoresRemovalOfUnreportedTunnel() {
+    assertThat(submit(ONE, TunnelStage.REMOVED)).isEmpty();
+    assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.REMOVED, TunnelStage.REMOVED))
+        .extracting(StageChanged::stage)
+        .containsExactly(TunnelStage.PLANNED, TunnelStage.REMOVED);
+    assertThat(submit(OTHER, TunnelStage.REMOVED))
+        .as("the other end never reported the tunnel")
+        .isEmpty();
+  }
 
-    @Test
-    void acknowledgesIgnoredReport() {
-        var command =
-                new TunnelCommand.DeliverReports(OTHER, List.of(report(ONE, TunnelStage.REMOVED)));
-        assertThat(entity.decide(state, command).outgoing()).hasSize(1);
-    }
+  @Test
+  void acknowledgesIgnoredReport() {
+    var command =
+        new TunnelCommand.DeliverReports(OTHER, List.of(report(ONE, TunnelStage.REMOVED)));
+    assertThat(entity.decide(state, command).outgoing()).hasSize(1);
+  }
 
-    @Test
-    void journalsLossWhenEstablishedTunnelIsFoundDown() {
-        cause = ReportCause.of("no healthy path").asPreexisting();
+  @Test
+  void journalsLossWhenEstablishedTunnelIsFoundDown() {
+    cause = ReportCause.of("no healthy path").asPreexisting();
 
-        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
-                .extracting(StageChanged::stage)
-                .containsOnly(TunnelStage.PLANNED);
-        submit(ONE, TunnelStage.ESTABLISHED);
-        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
-                .hasSize(2)
-                .extracting(StageChanged::stage)
-                .containsOnly(TunnelStage.LOST);
-    }
+    assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
+        .extracting(StageChanged::stage)
+        .containsOnly(TunnelStage.PLANNED);
+    submit(ONE, TunnelStage.ESTABLISHED);
+    assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
+        .hasSize(2)
+        .extracting(StageChanged::stage)
+        .containsOnly(TunnelStage.LOST);
+  }
 
-    @Test
-    void usesReceiveTimeWhenReportPredatesPreviousReport() {
-        assertThat(submit(ONE, TunnelStage.ESTABLISHED).getFirst().origin().hlc()).isEqualTo(clock);
-        clock = HybridTimestamp.ZERO;
+  @Test
+  void usesReceiveTimeWhenReportPredatesPreviousReport() {
+    assertThat(submit(ONE, TunnelStage.ESTABLISHED).getFirst().origin().hlc()).isEqualTo(clock);
+    clock = HybridTimestamp.ZERO;
 
-        assertThat(submit(ONE, TunnelStage.REMOVED).getFirst().origin().hlc())
-                .isEqualTo(new HybridTimestamp(900, 0));
-    }
+    assertThat(submit(ONE, TunnelStage.REMOVED).getFirst().origin().hlc())
+        .isEqualTo(new HybridTimestamp(900, 0));
+  }
 
-    private List<StageChanged> submit(Subject reporter, TunnelStage... stages) {
-        var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
-        var peer = reporter.equals(ONE) ? OTHER : ONE;
-        var events =
-                entity.decide(state, new TunnelCommand.DeliverReports(peer, tunnelReports))
-                        .events();
-        events.forEach(event -> state = entity.evolve(state, event));
-        return events.stream().map(StageChanged.class::cast).toList();
-    }
+  private List<StageChanged> submit(Subject reporter, TunnelStage... stages) {
+    var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
+    var peer = reporter.equals(ONE) ? OTHER : ONE;
+    var events =
+        entity.decide(state, new TunnelCommand.DeliverReports(peer, tunnelReports)).events();
+    events.forEach(event -> state = entity.evolve(state, event));
+    return events.stream().map(StageChanged.class::cast).toList();
+  }
 
-    private TunnelEvent report(Subject reporter, TunnelStage stage) {
-        var origin =
-                new TunnelReportMetadata(
-                        reporter,
-                        new ReportId(1, ++reports),
-                        Instant.EPOCH,
-                        clock,
-                        Instant.ofEpochMilli(900));
-        return new StageChanged(stage, PathKind.NONE, cause, origin);
-    }
+  private TunnelEvent report(Subject reporter, TunnelStage stage) {
+    var origin =
+        new TunnelReportMetadata(
+            reporter, new ReportId(1, ++reports), Instant.EPOCH, clock, Instant.ofEpochMilli(900));
+    return new StageChanged(stage, PathKind.NONE, cause, origin);
+  }
 }

@@ -57,369 +57,362 @@ import org.jspecify.annotations.Nullable;
  * threads.
  */
 public final class NodeCore {
-    /**
-     * The interval between {@link NodeInput.RepublishDue} events. It is long because a write that
-     * failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
-     */
-    public static final Duration REPUBLISH_INTERVAL = Duration.ofMinutes(1);
+  /**
+   * The interval between {@link NodeInput.RepublishDue} events. It is long because a write that
+   * failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
+   */
+  public static final Duration REPUBLISH_INTERVAL = Duration.ofMinutes(1);
 
-    private static final int LARGE_FLEET = 256;
+  private static final int LARGE_FLEET = 256;
 
-    private final Function<View, Plan> planner;
-    private final ReconcileScheduler scheduler;
-    private final PlanAndPathChangeReporter reporter = new PlanAndPathChangeReporter();
-    private final Map<RecordSlot, SignedRecord> published = new LinkedHashMap<>();
-    private final List<NodeEffect> effects = new ArrayList<>();
-    private final Map<RecordType, Payload> localRecords = new TreeMap<>();
-    private @Nullable View view;
-    private @Nullable TrustedServices services;
-    private @Nullable TrustedPolicies policies;
-    private TrustedExports exports = TrustedExports.NONE;
-    private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
-    private NodeInput.@Nullable PathsObserved lastPaths;
-    private @Nullable IpAddress boundAddress;
-    private boolean planningFailed;
-    private Set<IpAddress> unresponsive = Set.of();
-    private Set<Subject> udpBlocked = Set.of();
-    private Set<Subject> bypassedWorkers = Set.of();
-    private UplinkChoice uplinkChoice = UplinkChoice.HOST_ROUTES;
-    private UnderlayPrefixesAndRoutes underlay = UnderlayPrefixesAndRoutes.UNKNOWN;
-    private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
-    private SortedSet<Subject> reachablePeers = new TreeSet<>();
-    private Set<IpAddress> remoteConnectors = Set.of();
-    private NodeEffect.@Nullable PublishExports localExports;
+  private final Function<View, Plan> planner;
+  private final ReconcileScheduler scheduler;
+  private final PlanAndPathChangeReporter reporter = new PlanAndPathChangeReporter();
+  private final Map<RecordSlot, SignedRecord> published = new LinkedHashMap<>();
+  private final List<NodeEffect> effects = new ArrayList<>();
+  private final Map<RecordType, Payload> localRecords = new TreeMap<>();
+  private @Nullable View view;
+  private @Nullable TrustedServices services;
+  private @Nullable TrustedPolicies policies;
+  private TrustedExports exports = TrustedExports.NONE;
+  private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
+  private NodeInput.@Nullable PathsObserved lastPaths;
+  private @Nullable IpAddress boundAddress;
+  private boolean planningFailed;
+  private Set<IpAddress> unresponsive = Set.of();
+  private Set<Subject> udpBlocked = Set.of();
+  private Set<Subject> bypassedWorkers = Set.of();
+  private UplinkChoice uplinkChoice = UplinkChoice.HOST_ROUTES;
+  private UnderlayPrefixesAndRoutes underlay = UnderlayPrefixesAndRoutes.UNKNOWN;
+  private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
+  private SortedSet<Subject> reachablePeers = new TreeSet<>();
+  private Set<IpAddress> remoteConnectors = Set.of();
+  private NodeEffect.@Nullable PublishExports localExports;
 
-    /**
-     * Creates a core without a view or a plan.
-     *
-     * @param planner computes the plan for each new view, for example {@link
-     *     io.selvedge.plan.IncrementalPlanner}
-     * @param interval the time between drift checks once the plan is applied
-     * @param backoff the retry delay after a failed reconcile pass
-     */
-    public NodeCore(Function<View, Plan> planner, Duration interval, Backoff backoff) {
-        this.planner = planner;
-        this.scheduler = new ReconcileScheduler(interval, backoff, effects::add);
-    }
+  /**
+   * Creates a core without a view or a plan.
+   *
+   * @param planner computes the plan for each new view, for example {@link
+   *     io.selvedge.plan.IncrementalPlanner}
+   * @param interval the time between drift checks once the plan is applied
+   * @param backoff the retry delay after a failed reconcile pass
+   */
+  public NodeCore(Function<View, Plan> planner, Duration interval, Backoff backoff) {
+    this.planner = planner;
+    this.scheduler = new ReconcileScheduler(interval, backoff, effects::add);
+  }
 
-    /** Returns the current view, or null until the fabric settings are known. */
-    public @Nullable View currentView() {
-        return view;
-    }
+  /** Returns the current view, or null until the fabric settings are known. */
+  public @Nullable View currentView() {
+    return view;
+  }
 
-    /** Returns the plan for the current view, or null until the fabric settings are known. */
-    public @Nullable Plan desiredPlan() {
-        return scheduler.desired();
-    }
+  /** Returns the plan for the current view, or null until the fabric settings are known. */
+  public @Nullable Plan desiredPlan() {
+    return scheduler.desired();
+  }
 
-    /**
-     * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
-     */
-    public @Nullable Plan appliedPlan() {
-        return scheduler.applied();
-    }
+  /**
+   * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
+   */
+  public @Nullable Plan appliedPlan() {
+    return scheduler.applied();
+  }
 
-    /** Handles one event and returns the actions that the caller must execute. */
-    public List<NodeEffect> on(NodeInput input) {
-        switch (input) {
-            case NodeInput.ViewUpdated(var view) -> updateView(view);
-            case NodeInput.ServicesUpdated(var now) -> {
-                services = now;
-                if (hasPolicies()) {
-                    updatePolicies();
-                }
-                updateServices();
-            }
-            case NodeInput.PoliciesUpdated(var now) -> {
-                policies = now;
-                updatePolicies();
-            }
-            case NodeInput.ExportsUpdated(var now) -> {
-                exports = now;
-                updateServices();
-            }
-            case NodeInput.PeersProbed(var peers) -> {
-                probed = peers;
-                updateServices();
-            }
-            case NodeInput.RelayedPathsVerified(var paths) -> {
-                reporter.verifiedRelays(paths);
-                reportPaths();
-            }
-            case NodeInput.LocalRecordChanged(var payload) -> {
-                localRecords.put(payload.type(), payload);
-                effects.add(new NodeEffect.PublishLocalRecord(payload));
-            }
-            case NodeInput.LocalExportsChanged(var parts) -> {
-                localExports = new NodeEffect.PublishExports(parts);
-                effects.add(localExports);
-            }
-            case NodeInput.RemoteConnectorsChanged(var reachable) -> setRemoteConnectors(reachable);
-            case NodeInput.HostNetworkChanged(var now) -> updateHostNetwork(now);
-            case NodeInput.ConnectorUnresponsive(var addresses) -> {
-                unresponsive = addresses;
-                replan();
-            }
-            case NodeInput.UdpBlocked(var connectors) -> {
-                udpBlocked = connectors;
-                replan();
-            }
-            case NodeInput.IkeWorkersUnreachable(var connectors) -> {
-                bypassedWorkers = connectors;
-                replan();
-            }
-            case NodeInput.UplinkChanged(var other) -> {
-                uplinkChoice = other;
-                replan();
-            }
-            case NodeInput.PlanApplied(var plan) -> onPlanApplied(plan);
-            case NodeInput.PlanPartlyApplied(var plan) -> {
-                if (scheduler.onPartlyApplied(plan)) {
-                    activate(plan);
-                }
-            }
-            case NodeInput.ReconcileFailed _ -> scheduler.onFailed();
-            case NodeInput.DriftSuspected _ -> {
-                scheduler.resync();
-                effects.add(new NodeEffect.RecheckPaths());
-            }
-            case NodeInput.ResyncDue _ -> scheduler.resync();
-            case NodeInput.PathMtuMeasured(var peer, var mtu) ->
-                    effects.add(new NodeEffect.SetPathMtu(peer, mtu));
-            case NodeInput.ConnectorForwardingProbed(var connector, var answered) ->
-                    effects.add(new NodeEffect.DeliverForwardingProbeResult(connector, answered));
-            case NodeInput.PathsObserved seen -> onPathsObserved(seen);
-            case NodeInput.FellBackToRelay(var peer) ->
-                    effects.add(new NodeEffect.AnnounceRelayFallback(peer));
-            case NodeInput.PeerFellBackToRelay(var peer) ->
-                    effects.add(new NodeEffect.RecheckPath(peer));
-            case NodeInput.AuthorityRecordsPublished(var records) -> {
-                records.forEach(record ->
-                        published.merge(
-                                record.slot(),
-                                record,
-                                (old, now) ->
-                                        old.version().compareTo(now.version()) > 0 ? old : now));
-                effects.add(new NodeEffect.PublishAuthorityRecords(records));
-            }
-            case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));
-            case NodeInput.HealthChanged(var peer, var change) ->
-                    report(reporter.onHealthChanged(peer, change));
-            case NodeInput.RepublishDue _ -> republish();
-            case NodeInput.ComponentStarted _ -> resendState();
+  /** Handles one event and returns the actions that the caller must execute. */
+  public List<NodeEffect> on(NodeInput input) {
+    switch (input) {
+      case NodeInput.ViewUpdated(var view) -> updateView(view);
+      case NodeInput.ServicesUpdated(var now) -> {
+        services = now;
+        if (hasPolicies()) {
+          updatePolicies();
         }
-        var result = List.copyOf(effects);
-        effects.clear();
-        return result;
-    }
-
-    private void updateView(View newView) {
-        if (newView.settings() == null) {
-            return; // The fabric settings have not arrived yet, so leave the host's configuration
-            // unchanged.
-        }
-        view = newView;
-        report(reporter.onEpoch(newView.epoch()));
-        plan(newView);
-        effects.add(new NodeEffect.UpdateReportingView(newView));
-        updatePolicies();
         updateServices();
-        join();
-    }
-
-    /**
-     * Requests an update of the Service load-balancing rules, but only once the services have been
-     * loaded. An earlier update would delete the working rules that the previous process left in
-     * the kernel.
-     */
-    private void updateServices() {
-        var plan = scheduler.applied();
-        if (services != null && view != null && plan != null) {
-            effects.add(new NodeEffect.UpdateServices(services, view, plan, probed, exports));
-        }
-    }
-
-    /**
-     * Passes the desired plan until a plan with a pod network is applied. The ports of a new node
-     * must be closed before its first pod starts. After a reboot they are closed already, and must
-     * not wait for the routes, the firewall or the IKE daemons, any of which may fail.
-     */
-    private void updatePolicies() {
-        var plan = scheduler.applied();
-        var desired = scheduler.desired();
-        if (desired != null && !desired.cni().isEmpty() && (plan == null || plan.cni().isEmpty())) {
-            plan = desired;
-        }
-        // The rules of a policy depend on the Services that have endpoints in a host network.
-        var used = hasPolicies() ? services : TrustedServices.NONE;
-        if (policies != null && view != null && plan != null && used != null) {
-            effects.add(new NodeEffect.UpdatePolicies(policies, view, plan, used));
-        }
-    }
-
-    private boolean hasPolicies() {
-        var snapshot = policies == null ? null : policies.snapshot();
-        return snapshot != null && !snapshot.policies().isEmpty();
-    }
-
-    private void replan() {
-        if (view != null) {
-            plan(view);
-        }
-    }
-
-    private void plan(View newView) {
-        try {
-            var withTransport = planner.apply(newView).withAllTunnels(this::withTransport);
-            var ranked =
-                    RemoteClusterRouteRewriter.of(
-                            ForwardingRouteRewriter.of(withTransport, newView, reachablePeers),
-                            newView,
-                            reachablePeers);
-            var plan =
-                    underlay.withEdgeRoutes(
-                            underlay.withOverlapExceptions(ranked, newView), unresponsive);
-            var overlaps = underlay.overlaps(newView);
-            if (!overlaps.equals(overlapping)) {
-                overlapping = overlaps;
-                effects.add(new NodeEffect.WarnAddressOverlaps(overlaps));
-            }
-            if (planningFailed) {
-                planningFailed = false;
-                effects.add(new NodeEffect.SetPlanningFault(null));
-            }
-            scheduler.setDesired(plan);
-            report(reporter.planned(plan));
-        } catch (RuntimeException bug) {
-            planningFailed = true;
-            effects.add(new NodeEffect.SetPlanningFault(bug));
-        }
-    }
-
-    private Plan withTransport(Plan plan) {
-        var byUdp = IkeWorkerFallbackPlanRewriter.of(plan, bypassedWorkers);
-        return TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
-    }
-
-    private void updateHostNetwork(UnderlayPrefixesAndRoutes now) {
-        boolean changed = !now.equals(underlay);
-        underlay = now;
-        if (changed && view != null) {
-            plan(view);
-        }
-    }
-
-    private void onPlanApplied(Plan plan) {
-        if (scheduler.onApplied(plan)) {
-            activate(plan);
-        }
-    }
-
-    private void activate(Plan plan) {
-        effects.add(new NodeEffect.UpdatePaths(plan));
+      }
+      case NodeInput.PoliciesUpdated(var now) -> {
+        policies = now;
         updatePolicies();
+      }
+      case NodeInput.ExportsUpdated(var now) -> {
+        exports = now;
         updateServices();
-        if (plan.ownAddress() != null) {
-            boundAddress = plan.ownAddress();
-            effects.add(new NodeEffect.BindFabricAddress(plan.ownAddress()));
-            join();
-        }
-    }
-
-    private void join() {
-        if (boundAddress != null && view != null) {
-            effects.add(new NodeEffect.JoinAkkaCluster(view));
-        }
-    }
-
-    private void onPathsObserved(NodeInput.PathsObserved seen) {
-        var reachability = PeerReachability.of(seen.plan(), seen.observed(), seen.paths());
-        if (!reachability.peers().equals(reachablePeers)) {
-            boolean hopsChanged =
-                    seen.plan().isForwarding()
-                            && seen.plan().assignment().preferred().stream()
-                                    .anyMatch(each ->
-                                            reachability.peers().contains(each)
-                                                    != reachablePeers.contains(each));
-            reachablePeers = reachability.peers();
-            effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
-            if (hopsChanged || !seen.plan().cloud().connectorsByRemotePrefix().isEmpty()) {
-                replan();
-            }
-        }
-        if (!reachability.observedEndpoints().isEmpty()) {
-            effects.add(new NodeEffect.SetObservedEndpoints(reachability.observedEndpoints()));
-        }
-        lastPaths = seen;
+      }
+      case NodeInput.PeersProbed(var peers) -> {
+        probed = peers;
+        updateServices();
+      }
+      case NodeInput.RelayedPathsVerified(var paths) -> {
+        reporter.verifiedRelays(paths);
         reportPaths();
+      }
+      case NodeInput.LocalRecordChanged(var payload) -> {
+        localRecords.put(payload.type(), payload);
+        effects.add(new NodeEffect.PublishLocalRecord(payload));
+      }
+      case NodeInput.LocalExportsChanged(var parts) -> {
+        localExports = new NodeEffect.PublishExports(parts);
+        effects.add(localExports);
+      }
+      case NodeInput.RemoteConnectorsChanged(var reachable) -> setRemoteConnectors(reachable);
+      case NodeInput.HostNetworkChanged(var now) -> updateHostNetwork(now);
+      case NodeInput.ConnectorUnresponsive(var addresses) -> {
+        unresponsive = addresses;
+        replan();
+      }
+      case NodeInput.UdpBlocked(var connectors) -> {
+        udpBlocked = connectors;
+        replan();
+      }
+      case NodeInput.IkeWorkersUnreachable(var connectors) -> {
+        bypassedWorkers = connectors;
+        replan();
+      }
+      case NodeInput.UplinkChanged(var other) -> {
+        uplinkChoice = other;
+        replan();
+      }
+      case NodeInput.PlanApplied(var plan) -> onPlanApplied(plan);
+      case NodeInput.PlanPartlyApplied(var plan) -> {
+        if (scheduler.onPartlyApplied(plan)) {
+          activate(plan);
+        }
+      }
+      case NodeInput.ReconcileFailed _ -> scheduler.onFailed();
+      case NodeInput.DriftSuspected _ -> {
+        scheduler.resync();
+        effects.add(new NodeEffect.RecheckPaths());
+      }
+      case NodeInput.ResyncDue _ -> scheduler.resync();
+      case NodeInput.PathMtuMeasured(var peer, var mtu) ->
+          effects.add(new NodeEffect.SetPathMtu(peer, mtu));
+      case NodeInput.ConnectorForwardingProbed(var connector, var answered) ->
+          effects.add(new NodeEffect.DeliverForwardingProbeResult(connector, answered));
+      case NodeInput.PathsObserved seen -> onPathsObserved(seen);
+      case NodeInput.FellBackToRelay(var peer) ->
+          effects.add(new NodeEffect.AnnounceRelayFallback(peer));
+      case NodeInput.PeerFellBackToRelay(var peer) -> effects.add(new NodeEffect.RecheckPath(peer));
+      case NodeInput.AuthorityRecordsPublished(var records) -> {
+        records.forEach(record ->
+            published.merge(
+                record.slot(),
+                record,
+                (old, now) -> old.version().compareTo(now.version()) > 0 ? old : now));
+        effects.add(new NodeEffect.PublishAuthorityRecords(records));
+      }
+      case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));
+      case NodeInput.HealthChanged(var peer, var change) ->
+          report(reporter.onHealthChanged(peer, change));
+      case NodeInput.RepublishDue _ -> republish();
+      case NodeInput.ComponentStarted _ -> resendState();
     }
+    var result = List.copyOf(effects);
+    effects.clear();
+    return result;
+  }
 
-    private void setRemoteConnectors(Set<IpAddress> reachable) {
-        if (!reachable.equals(remoteConnectors)) {
-            remoteConnectors = reachable;
-            effects.add(new NodeEffect.SetRemoteConnectors(reachable));
-        }
+  private void updateView(View newView) {
+    if (newView.settings() == null) {
+      return; // The fabric settings have not arrived yet, so leave the host's configuration
+      // unchanged.
     }
+    view = newView;
+    report(reporter.onEpoch(newView.epoch()));
+    plan(newView);
+    effects.add(new NodeEffect.UpdateReportingView(newView));
+    updatePolicies();
+    updateServices();
+    join();
+  }
 
-    private void reportPaths() {
-        if (lastPaths != null) {
-            report(
-                    reporter.onPathsObserved(
-                            lastPaths.plan(),
-                            lastPaths.observed(),
-                            lastPaths.paths(),
-                            this::isDown));
-        }
+  /**
+   * Requests an update of the Service load-balancing rules, but only once the services have been
+   * loaded. An earlier update would delete the working rules that the previous process left in the
+   * kernel.
+   */
+  private void updateServices() {
+    var plan = scheduler.applied();
+    if (services != null && view != null && plan != null) {
+      effects.add(new NodeEffect.UpdateServices(services, view, plan, probed, exports));
     }
+  }
 
-    private boolean isDown(Subject peer) {
-        return probed.get(peer) instanceof PeerHealthFlapDamper.ProbeResult(var health, _)
-                && health == PathHealth.DOWN;
+  /**
+   * Passes the desired plan until a plan with a pod network is applied. The ports of a new node
+   * must be closed before its first pod starts. After a reboot they are closed already, and must
+   * not wait for the routes, the firewall or the IKE daemons, any of which may fail.
+   */
+  private void updatePolicies() {
+    var plan = scheduler.applied();
+    var desired = scheduler.desired();
+    if (desired != null && !desired.cni().isEmpty() && (plan == null || plan.cni().isEmpty())) {
+      plan = desired;
     }
+    // The rules of a policy depend on the Services that have endpoints in a host network.
+    var used = hasPolicies() ? services : TrustedServices.NONE;
+    if (policies != null && view != null && plan != null && used != null) {
+      effects.add(new NodeEffect.UpdatePolicies(policies, view, plan, used));
+    }
+  }
 
-    /** Returns whether a report only shows that a large fleet has a node that never was online. */
-    private boolean isAboutUnusedNode(Report report) {
-        return report instanceof Report.Tunnel tunnel
-                && tunnel.stage() == Report.TunnelStage.PLANNED
-                && view != null
-                && view.grants().size() > LARGE_FLEET
-                && view.endpoint(tunnel.peer()) == null;
-    }
+  private boolean hasPolicies() {
+    var snapshot = policies == null ? null : policies.snapshot();
+    return snapshot != null && !snapshot.policies().isEmpty();
+  }
 
-    private void report(List<Report> all) {
-        var reports = all.stream().filter(each -> !isAboutUnusedNode(each)).toList();
-        if (!reports.isEmpty()) {
-            effects.add(new NodeEffect.EnqueueReports(reports));
-        }
+  private void replan() {
+    if (view != null) {
+      plan(view);
     }
+  }
 
-    private void resendState() {
-        updatePolicies();
-        if (scheduler.applied() != null) {
-            effects.add(new NodeEffect.UpdatePaths(scheduler.applied()));
-        }
-        if (boundAddress != null) {
-            effects.add(new NodeEffect.BindFabricAddress(boundAddress));
-        }
-        if (view != null) {
-            effects.add(new NodeEffect.UpdateReportingView(view));
-            effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
-        }
-        if (!remoteConnectors.isEmpty()) {
-            effects.add(new NodeEffect.SetRemoteConnectors(remoteConnectors));
-        }
-        if (localExports != null) {
-            effects.add(localExports);
-        }
-        localRecords
-                .values()
-                .forEach(payload -> effects.add(new NodeEffect.PublishLocalRecord(payload)));
-        updateServices();
+  private void plan(View newView) {
+    try {
+      var withTransport = planner.apply(newView).withAllTunnels(this::withTransport);
+      var ranked =
+          RemoteClusterRouteRewriter.of(
+              ForwardingRouteRewriter.of(withTransport, newView, reachablePeers),
+              newView,
+              reachablePeers);
+      var plan =
+          underlay.withEdgeRoutes(underlay.withOverlapExceptions(ranked, newView), unresponsive);
+      var overlaps = underlay.overlaps(newView);
+      if (!overlaps.equals(overlapping)) {
+        overlapping = overlaps;
+        effects.add(new NodeEffect.WarnAddressOverlaps(overlaps));
+      }
+      if (planningFailed) {
+        planningFailed = false;
+        effects.add(new NodeEffect.SetPlanningFault(null));
+      }
+      scheduler.setDesired(plan);
+      report(reporter.planned(plan));
+    } catch (RuntimeException bug) {
+      planningFailed = true;
+      effects.add(new NodeEffect.SetPlanningFault(bug));
     }
+  }
 
-    private void republish() {
-        if (!published.isEmpty()) {
-            effects.add(new NodeEffect.PublishAuthorityRecords(published.values()));
-        }
+  private Plan withTransport(Plan plan) {
+    var byUdp = IkeWorkerFallbackPlanRewriter.of(plan, bypassedWorkers);
+    return TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
+  }
+
+  private void updateHostNetwork(UnderlayPrefixesAndRoutes now) {
+    boolean changed = !now.equals(underlay);
+    underlay = now;
+    if (changed && view != null) {
+      plan(view);
     }
+  }
+
+  private void onPlanApplied(Plan plan) {
+    if (scheduler.onApplied(plan)) {
+      activate(plan);
+    }
+  }
+
+  private void activate(Plan plan) {
+    effects.add(new NodeEffect.UpdatePaths(plan));
+    updatePolicies();
+    updateServices();
+    if (plan.ownAddress() != null) {
+      boundAddress = plan.ownAddress();
+      effects.add(new NodeEffect.BindFabricAddress(plan.ownAddress()));
+      join();
+    }
+  }
+
+  private void join() {
+    if (boundAddress != null && view != null) {
+      effects.add(new NodeEffect.JoinAkkaCluster(view));
+    }
+  }
+
+  private void onPathsObserved(NodeInput.PathsObserved seen) {
+    var reachability = PeerReachability.of(seen.plan(), seen.observed(), seen.paths());
+    if (!reachability.peers().equals(reachablePeers)) {
+      boolean hopsChanged =
+          seen.plan().isForwarding()
+              && seen.plan().assignment().preferred().stream()
+                  .anyMatch(
+                      each -> reachability.peers().contains(each) != reachablePeers.contains(each));
+      reachablePeers = reachability.peers();
+      effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
+      if (hopsChanged || !seen.plan().cloud().connectorsByRemotePrefix().isEmpty()) {
+        replan();
+      }
+    }
+    if (!reachability.observedEndpoints().isEmpty()) {
+      effects.add(new NodeEffect.SetObservedEndpoints(reachability.observedEndpoints()));
+    }
+    lastPaths = seen;
+    reportPaths();
+  }
+
+  private void setRemoteConnectors(Set<IpAddress> reachable) {
+    if (!reachable.equals(remoteConnectors)) {
+      remoteConnectors = reachable;
+      effects.add(new NodeEffect.SetRemoteConnectors(reachable));
+    }
+  }
+
+  private void reportPaths() {
+    if (lastPaths != null) {
+      report(
+          reporter.onPathsObserved(
+              lastPaths.plan(), lastPaths.observed(), lastPaths.paths(), this::isDown));
+    }
+  }
+
+  private boolean isDown(Subject peer) {
+    return probed.get(peer) instanceof PeerHealthFlapDamper.ProbeResult(var health, _)
+        && health == PathHealth.DOWN;
+  }
+
+  /** Returns whether a report only shows that a large fleet has a node that never was online. */
+  private boolean isAboutUnusedNode(Report report) {
+    return report instanceof Report.Tunnel tunnel
+        && tunnel.stage() == Report.TunnelStage.PLANNED
+        && view != null
+        && view.grants().size() > LARGE_FLEET
+        && view.endpoint(tunnel.peer()) == null;
+  }
+
+  private void report(List<Report> all) {
+    var reports = all.stream().filter(each -> !isAboutUnusedNode(each)).toList();
+    if (!reports.isEmpty()) {
+      effects.add(new NodeEffect.EnqueueReports(reports));
+    }
+  }
+
+  private void resendState() {
+    updatePolicies();
+    if (scheduler.applied() != null) {
+      effects.add(new NodeEffect.UpdatePaths(scheduler.applied()));
+    }
+    if (boundAddress != null) {
+      effects.add(new NodeEffect.BindFabricAddress(boundAddress));
+    }
+    if (view != null) {
+      effects.add(new NodeEffect.UpdateReportingView(view));
+      effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
+    }
+    if (!remoteConnectors.isEmpty()) {
+      effects.add(new NodeEffect.SetRemoteConnectors(remoteConnectors));
+    }
+    if (localExports != null) {
+      effects.add(localExports);
+    }
+    localRecords
+        .values()
+        .forEach(payload -> effects.add(new NodeEffect.PublishLocalRecord(payload)));
+    updateServices();
+  }
+
+  private void republish() {
+    if (!published.isEmpty()) {
+      effects.add(new NodeEffect.PublishAuthorityRecords(published.values()));
+    }
+  }
 }

@@ -31,162 +31,160 @@ import org.jspecify.annotations.Nullable;
  * tolerate receiving the same action more than once.
  */
 public sealed interface NodeEffect {
-    /**
-     * Runs one reconcile pass that applies the plan to the host. The pass ends with {@link
-     * NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link
-     * NodeInput.ReconcileFailed}, and no other pass starts before then.
-     */
-    record Reconcile(Plan plan, ReconcileKind kind) implements NodeEffect {}
+  /**
+   * Runs one reconcile pass that applies the plan to the host. The pass ends with {@link
+   * NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link
+   * NodeInput.ReconcileFailed}, and no other pass starts before then.
+   */
+  record Reconcile(Plan plan, ReconcileKind kind) implements NodeEffect {}
 
-    /** The purpose of a reconcile pass. */
-    enum ReconcileKind {
-        /** Applies a plan that has not been fully applied to the host yet. */
-        CHANGE,
-        /**
-         * Rechecks a plan that is already applied. Any difference on the host was made by another
-         * program.
-         */
-        DRIFT,
-        /**
-         * Adopts a new plan that needs the same host resources as the applied plan and differs only
-         * in details, such as the explanation of each resource. The host is not inspected or
-         * changed.
-         */
-        REASONS_ONLY
+  /** The purpose of a reconcile pass. */
+  enum ReconcileKind {
+    /** Applies a plan that has not been fully applied to the host yet. */
+    CHANGE,
+    /**
+     * Rechecks a plan that is already applied. Any difference on the host was made by another
+     * program.
+     */
+    DRIFT,
+    /**
+     * Adopts a new plan that needs the same host resources as the applied plan and differs only in
+     * details, such as the explanation of each resource. The host is not inspected or changed.
+     */
+    REASONS_ONLY
+  }
+
+  /**
+   * Schedules {@link NodeInput.ResyncDue} after the delay, replacing any previously scheduled
+   * resync.
+   */
+  record ScheduleResync(Duration delay) implements NodeEffect {}
+
+  /** Gives the path controller the plan that has just been applied to the host. */
+  record UpdatePaths(Plan plan) implements NodeEffect {}
+
+  /**
+   * Reports to the operator that no plan could be computed from the current view, so the previous
+   * plan remains in effect.
+   *
+   * @param error the cause, or null to clear the fault because planning works again
+   */
+  record SetPlanningFault(@Nullable RuntimeException error) implements NodeEffect {}
+
+  /**
+   * Gives the service controller all inputs for the service load-balancing rules.
+   *
+   * @param plan the plan that is already applied to the host, so that the packet filter is in place
+   *     before the service rules
+   */
+  record UpdateServices(
+      TrustedServices services,
+      View view,
+      Plan plan,
+      Map<Subject, PeerHealthFlapDamper.ProbeResult> peers,
+      TrustedExports exports)
+      implements NodeEffect {}
+
+  /**
+   * Gives the policy controller its inputs. It is first emitted when the stored policies have been
+   * loaded and a plan exists, and again when any of the inputs changes.
+   *
+   * @param plan the plan that is applied to the host, or the first plan with a pod network
+   */
+  record UpdatePolicies(TrustedPolicies policies, View view, Plan plan, TrustedServices services)
+      implements NodeEffect {}
+
+  /** Publishes a record about the local node through gossip. */
+  record PublishLocalRecord(Payload payload) implements NodeEffect {}
+
+  /** Gives gossip all Services that this connector exports. */
+  record PublishExports(TrustedServices parts) implements NodeEffect {}
+
+  /** Gives gossip the control addresses of the remote connectors that are reachable. */
+  record SetRemoteConnectors(Set<IpAddress> reachable) implements NodeEffect {}
+
+  /**
+   * Warns the operator about address overlaps. The map contains each prefix of the host's network
+   * that overlaps the fabric, with the fabric prefix that it overlaps.
+   */
+  record WarnAddressOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
+    public WarnAddressOverlaps {
+      prefixes = new TreeMap<>(prefixes);
     }
+  }
 
-    /**
-     * Schedules {@link NodeInput.ResyncDue} after the delay, replacing any previously scheduled
-     * resync.
-     */
-    record ScheduleResync(Duration delay) implements NodeEffect {}
+  /**
+   * Asks the path controller to recheck its routes, because another program may have changed them.
+   */
+  record RecheckPaths() implements NodeEffect {}
 
-    /** Gives the path controller the plan that has just been applied to the host. */
-    record UpdatePaths(Plan plan) implements NodeEffect {}
+  /**
+   * Asks the path controller to recheck the direct path to a peer, because the path may be down.
+   */
+  record RecheckPath(Subject peer) implements NodeEffect {}
 
-    /**
-     * Reports to the operator that no plan could be computed from the current view, so the previous
-     * plan remains in effect.
-     *
-     * @param error the cause, or null to clear the fault because planning works again
-     */
-    record SetPlanningFault(@Nullable RuntimeException error) implements NodeEffect {}
+  /**
+   * Notifies a peer through gossip that this node has fallen back from the direct path to the
+   * relay.
+   */
+  record AnnounceRelayFallback(Subject peer) implements NodeEffect {}
 
-    /**
-     * Gives the service controller all inputs for the service load-balancing rules.
-     *
-     * @param plan the plan that is already applied to the host, so that the packet filter is in
-     *     place before the service rules
-     */
-    record UpdateServices(
-            TrustedServices services,
-            View view,
-            Plan plan,
-            Map<Subject, PeerHealthFlapDamper.ProbeResult> peers,
-            TrustedExports exports)
-            implements NodeEffect {}
+  /** Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit. */
+  record SetPathMtu(IpAddress peer, int mtu) implements NodeEffect {}
 
-    /**
-     * Gives the policy controller its inputs. It is first emitted when the stored policies have
-     * been loaded and a plan exists, and again when any of the inputs changes.
-     *
-     * @param plan the plan that is applied to the host, or the first plan with a pod network
-     */
-    record UpdatePolicies(TrustedPolicies policies, View view, Plan plan, TrustedServices services)
-            implements NodeEffect {}
+  /**
+   * Forwards the result in a {@link NodeInput.ConnectorForwardingProbed} event to the path
+   * controller.
+   */
+  record DeliverForwardingProbeResult(IpAddress connector, boolean answered)
+      implements NodeEffect {}
 
-    /** Publishes a record about the local node through gossip. */
-    record PublishLocalRecord(Payload payload) implements NodeEffect {}
+  /**
+   * Notifies the gossip and reporting components that the host has its fabric address, so that they
+   * can bind their sockets to it.
+   */
+  record BindFabricAddress(IpAddress address) implements NodeEffect {}
 
-    /** Gives gossip all Services that this connector exports. */
-    record PublishExports(TrustedServices parts) implements NodeEffect {}
-
-    /** Gives gossip the control addresses of the remote connectors that are reachable. */
-    record SetRemoteConnectors(Set<IpAddress> reachable) implements NodeEffect {}
-
-    /**
-     * Warns the operator about address overlaps. The map contains each prefix of the host's network
-     * that overlaps the fabric, with the fabric prefix that it overlaps.
-     */
-    record WarnAddressOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
-        public WarnAddressOverlaps {
-            prefixes = new TreeMap<>(prefixes);
-        }
+  /** Gives gossip and reporting the set of peers that are currently reachable. */
+  record SetReachablePeers(SortedSet<Subject> peers) implements NodeEffect {
+    public SetReachablePeers {
+      peers = new TreeSet<>(peers);
     }
+  }
 
-    /**
-     * Asks the path controller to recheck its routes, because another program may have changed
-     * them.
-     */
-    record RecheckPaths() implements NodeEffect {}
-
-    /**
-     * Asks the path controller to recheck the direct path to a peer, because the path may be down.
-     */
-    record RecheckPath(Subject peer) implements NodeEffect {}
-
-    /**
-     * Notifies a peer through gossip that this node has fallen back from the direct path to the
-     * relay.
-     */
-    record AnnounceRelayFallback(Subject peer) implements NodeEffect {}
-
-    /** Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit. */
-    record SetPathMtu(IpAddress peer, int mtu) implements NodeEffect {}
-
-    /**
-     * Forwards the result in a {@link NodeInput.ConnectorForwardingProbed} event to the path
-     * controller.
-     */
-    record DeliverForwardingProbeResult(IpAddress connector, boolean answered)
-            implements NodeEffect {}
-
-    /**
-     * Notifies the gossip and reporting components that the host has its fabric address, so that
-     * they can bind their sockets to it.
-     */
-    record BindFabricAddress(IpAddress address) implements NodeEffect {}
-
-    /** Gives gossip and reporting the set of peers that are currently reachable. */
-    record SetReachablePeers(SortedSet<Subject> peers) implements NodeEffect {
-        public SetReachablePeers {
-            peers = new TreeSet<>(peers);
-        }
+  /**
+   * Gives a connector's gossip component the source address and port from which each peer connects,
+   * so that they can be published.
+   */
+  record SetObservedEndpoints(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
+    public SetObservedEndpoints {
+      peers = new TreeMap<>(peers);
     }
+  }
 
-    /**
-     * Gives a connector's gossip component the source address and port from which each peer
-     * connects, so that they can be published.
-     */
-    record SetObservedEndpoints(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
-        public SetObservedEndpoints {
-            peers = new TreeMap<>(peers);
-        }
+  /** Distributes through gossip the records that the authority on this node has published. */
+  record PublishAuthorityRecords(Collection<SignedRecord> records) implements NodeEffect {
+    public PublishAuthorityRecords {
+      records = List.copyOf(records);
     }
+  }
 
-    /** Distributes through gossip the records that the authority on this node has published. */
-    record PublishAuthorityRecords(Collection<SignedRecord> records) implements NodeEffect {
-        public PublishAuthorityRecords {
-            records = List.copyOf(records);
-        }
+  /**
+   * Gives the reporting component the node's current trusted state, which determines the nodes that
+   * may receive reports.
+   */
+  record UpdateReportingView(View view) implements NodeEffect {}
+
+  /** Adds reports for the authority to the outbox. */
+  record EnqueueReports(List<Report> reports) implements NodeEffect {
+    public EnqueueReports {
+      reports = List.copyOf(reports);
     }
+  }
 
-    /**
-     * Gives the reporting component the node's current trusted state, which determines the nodes
-     * that may receive reports.
-     */
-    record UpdateReportingView(View view) implements NodeEffect {}
-
-    /** Adds reports for the authority to the outbox. */
-    record EnqueueReports(List<Report> reports) implements NodeEffect {
-        public EnqueueReports {
-            reports = List.copyOf(reports);
-        }
-    }
-
-    /**
-     * Gives the Akka cluster manager the current view, which determines the nodes that may be
-     * members. Emitted only after the host has its fabric address.
-     */
-    record JoinAkkaCluster(View view) implements NodeEffect {}
+  /**
+   * Gives the Akka cluster manager the current view, which determines the nodes that may be
+   * members. Emitted only after the host has its fabric address.
+   */
+  record JoinAkkaCluster(View view) implements NodeEffect {}
 }

@@ -15,105 +15,105 @@ import org.jspecify.annotations.Nullable;
  * exponential backoff, and an applied plan is checked for drift at a fixed interval.
  */
 final class ReconcileScheduler {
-    private final Duration interval;
-    private final Consumer<NodeEffect> effects;
-    private Backoff backoff;
-    private @Nullable Plan desired;
-    private @Nullable Plan applied;
+  private final Duration interval;
+  private final Consumer<NodeEffect> effects;
+  private Backoff backoff;
+  private @Nullable Plan desired;
+  private @Nullable Plan applied;
 
-    /**
-     * The plan that the last pass applied completely, or null after a failure. Any difference
-     * between the host and this plan was made by another program.
-     */
-    private @Nullable Plan fullyApplied;
+  /**
+   * The plan that the last pass applied completely, or null after a failure. Any difference between
+   * the host and this plan was made by another program.
+   */
+  private @Nullable Plan fullyApplied;
 
-    /** The kind of the running pass, or null if no pass is running. */
-    private @Nullable ReconcileKind pass;
+  /** The kind of the running pass, or null if no pass is running. */
+  private @Nullable ReconcileKind pass;
 
-    private boolean driftSuspected;
-    private boolean passQueued;
+  private boolean driftSuspected;
+  private boolean passQueued;
 
-    ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeEffect> effects) {
-        this.interval = interval;
-        this.backoff = backoff;
-        this.effects = effects;
+  ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeEffect> effects) {
+    this.interval = interval;
+    this.backoff = backoff;
+    this.effects = effects;
+  }
+
+  @Nullable Plan desired() {
+    return desired;
+  }
+
+  @Nullable Plan applied() {
+    return applied;
+  }
+
+  void setDesired(Plan plan) {
+    if (!plan.equals(desired)) {
+      desired = plan;
+      startPass();
     }
+  }
 
-    @Nullable Plan desired() {
-        return desired;
-    }
+  /** Starts a drift check now, or as soon as the running pass has finished. */
+  void resync() {
+    driftSuspected = true;
+    startPass();
+  }
 
-    @Nullable Plan applied() {
-        return applied;
+  private void startPass() {
+    var plan = desired;
+    passQueued = pass != null;
+    if (passQueued || plan == null) {
+      return;
     }
+    pass =
+        fullyApplied == null || !plan.hasSameResources(fullyApplied)
+            ? ReconcileKind.CHANGE
+            : driftSuspected ? ReconcileKind.DRIFT : ReconcileKind.REASONS_ONLY;
+    driftSuspected = false;
+    effects.accept(new NodeEffect.Reconcile(plan, pass));
+  }
 
-    void setDesired(Plan plan) {
-        if (!plan.equals(desired)) {
-            desired = plan;
-            startPass();
-        }
-    }
+  /**
+   * Records that a reconcile pass applied the plan completely. Returns true if the plan differs
+   * from the previously applied plan.
+   */
+  boolean onApplied(Plan plan) {
+    boolean changed = !plan.equals(applied);
+    applied = plan;
+    fullyApplied = plan;
+    backoff = backoff.reset();
+    finishPass(interval);
+    return changed;
+  }
 
-    /** Starts a drift check now, or as soon as the running pass has finished. */
-    void resync() {
-        driftSuspected = true;
-        startPass();
-    }
+  /**
+   * Records that a reconcile pass applied the plan only in part, and schedules a retry with
+   * backoff. Returns true if the plan differs from the previously applied plan.
+   */
+  boolean onPartlyApplied(Plan plan) {
+    boolean changed = !plan.equals(applied);
+    applied = plan;
+    onFailed();
+    return changed;
+  }
 
-    private void startPass() {
-        var plan = desired;
-        passQueued = pass != null;
-        if (passQueued || plan == null) {
-            return;
-        }
-        pass =
-                fullyApplied == null || !plan.hasSameResources(fullyApplied)
-                        ? ReconcileKind.CHANGE
-                        : driftSuspected ? ReconcileKind.DRIFT : ReconcileKind.REASONS_ONLY;
-        driftSuspected = false;
-        effects.accept(new NodeEffect.Reconcile(plan, pass));
-    }
+  void onFailed() {
+    fullyApplied = null;
+    var delay = backoff.pause();
+    backoff = backoff.doubled();
+    finishPass(delay);
+  }
 
-    /**
-     * Records that a reconcile pass applied the plan completely. Returns true if the plan differs
-     * from the previously applied plan.
-     */
-    boolean onApplied(Plan plan) {
-        boolean changed = !plan.equals(applied);
-        applied = plan;
-        fullyApplied = plan;
-        backoff = backoff.reset();
-        finishPass(interval);
-        return changed;
+  private void finishPass(Duration delay) {
+    // A pass that did not inspect the host must not postpone the next drift check.
+    boolean inspected = pass != ReconcileKind.REASONS_ONLY || fullyApplied == null;
+    pass = null;
+    if (passQueued) {
+      startPass();
     }
-
-    /**
-     * Records that a reconcile pass applied the plan only in part, and schedules a retry with
-     * backoff. Returns true if the plan differs from the previously applied plan.
-     */
-    boolean onPartlyApplied(Plan plan) {
-        boolean changed = !plan.equals(applied);
-        applied = plan;
-        onFailed();
-        return changed;
+    if (inspected && (pass == null || pass == ReconcileKind.REASONS_ONLY)) {
+      effects.accept(new NodeEffect.ScheduleResync(delay));
     }
-
-    void onFailed() {
-        fullyApplied = null;
-        var delay = backoff.pause();
-        backoff = backoff.doubled();
-        finishPass(delay);
-    }
-
-    private void finishPass(Duration delay) {
-        // A pass that did not inspect the host must not postpone the next drift check.
-        boolean inspected = pass != ReconcileKind.REASONS_ONLY || fullyApplied == null;
-        pass = null;
-        if (passQueued) {
-            startPass();
-        }
-        if (inspected && (pass == null || pass == ReconcileKind.REASONS_ONLY)) {
-            effects.accept(new NodeEffect.ScheduleResync(delay));
-        }
-    }
+  }
 }

@@ -23,104 +23,104 @@ import org.jspecify.annotations.Nullable;
  * replies. Not thread-safe; times are milliseconds of a monotonic clock.
  */
 public abstract class FallbackEndpointDetector {
-    /** The number of consecutive replies that confirm an endpoint: three seconds of probing. */
-    public static final int REQUIRED_REPLIES = 6;
+  /** The number of consecutive replies that confirm an endpoint: three seconds of probing. */
+  public static final int REQUIRED_REPLIES = 6;
 
-    /**
-     * The time for which a tunnel must appear to be down before IKE probes are sent. It is longer
-     * than a normal IKE handshake.
-     */
-    static final long PROBE_DELAY_MILLIS = 2_000;
+  /**
+   * The time for which a tunnel must appear to be down before IKE probes are sent. It is longer
+   * than a normal IKE handshake.
+   */
+  static final long PROBE_DELAY_MILLIS = 2_000;
 
-    /** The longest gap between two probe replies that are still counted as consecutive. */
-    private static final long MAX_GAP_MILLIS = 2_500;
+  /** The longest gap between two probe replies that are still counted as consecutive. */
+  private static final long MAX_GAP_MILLIS = 2_500;
 
-    /** The endpoints to probe until the next step. */
-    final SortedSet<IkeEndpoint> targets = new TreeSet<>();
+  /** The endpoints to probe until the next step. */
+  final SortedSet<IkeEndpoint> targets = new TreeSet<>();
 
-    /** The time since which each connector's tunnel has appeared to be down. */
-    final Map<Subject, Long> suspectSince = new HashMap<>();
+  /** The time since which each connector's tunnel has appeared to be down. */
+  final Map<Subject, Long> suspectSince = new HashMap<>();
 
-    private final Set<Subject> suspects = new HashSet<>();
-    private final Map<IkeEndpoint, ProbeSeries> replies = new HashMap<>();
+  private final Set<Subject> suspects = new HashSet<>();
+  private final Map<IkeEndpoint, ProbeSeries> replies = new HashMap<>();
 
-    private record ProbeSeries(int count, long firstAt, long lastAt) {}
+  private record ProbeSeries(int count, long firstAt, long lastAt) {}
 
-    /** Discards the subclass's results of the previous step. */
-    abstract void startStep();
+  /** Discards the subclass's results of the previous step. */
+  abstract void startStep();
 
-    /**
-     * Returns whether the connector must be reached through its fallback endpoint. Also adds the
-     * endpoints that should be probed next to {@link #targets}.
-     */
-    abstract boolean needsFallback(
-            PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now);
+  /**
+   * Returns whether the connector must be reached through its fallback endpoint. Also adds the
+   * endpoints that should be probed next to {@link #targets}.
+   */
+  abstract boolean needsFallback(
+      PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now);
 
-    /**
-     * Returns the connectors that need the fallback from now on.
-     *
-     * @param unresponsive the fabric addresses of the peers whose tunnels return no packets
-     */
-    public Set<Subject> step(
-            List<PeerPlan> connectors,
-            IkeSaAndRouteSnapshot observed,
-            Set<IpAddress> unresponsive,
-            long now) {
-        startStep();
-        targets.clear();
-        suspects.clear();
-        var fallback = new TreeSet<Subject>();
-        for (var peer : connectors) {
-            if (needsFallback(peer, observed, unresponsive, now)) {
-                fallback.add(peer.peer());
-            }
-        }
-        suspectSince.keySet().retainAll(suspects);
-        replies.keySet().retainAll(targets);
-        return fallback;
+  /**
+   * Returns the connectors that need the fallback from now on.
+   *
+   * @param unresponsive the fabric addresses of the peers whose tunnels return no packets
+   */
+  public Set<Subject> step(
+      List<PeerPlan> connectors,
+      IkeSaAndRouteSnapshot observed,
+      Set<IpAddress> unresponsive,
+      long now) {
+    startStep();
+    targets.clear();
+    suspects.clear();
+    var fallback = new TreeSet<Subject>();
+    for (var peer : connectors) {
+      if (needsFallback(peer, observed, unresponsive, now)) {
+        fallback.add(peer.peer());
+      }
     }
+    suspectSince.keySet().retainAll(suspects);
+    replies.keySet().retainAll(targets);
+    return fallback;
+  }
 
-    /** Returns the endpoints to probe until the next step. */
-    public SortedSet<IkeEndpoint> targets() {
-        return targets;
-    }
+  /** Returns the endpoints to probe until the next step. */
+  public SortedSet<IkeEndpoint> targets() {
+    return targets;
+  }
 
-    /** Records a reply to an IKE probe, unless the endpoint is not one of the targets. */
-    public void recordReply(IkeEndpoint target, long now) {
-        if (targets.contains(target)) {
-            var series = currentSeries(target, now);
-            replies.put(
-                    target,
-                    series == null
-                            ? new ProbeSeries(1, now, now)
-                            : new ProbeSeries(series.count() + 1, series.firstAt(), now));
-        }
+  /** Records a reply to an IKE probe, unless the endpoint is not one of the targets. */
+  public void recordReply(IkeEndpoint target, long now) {
+    if (targets.contains(target)) {
+      var series = currentSeries(target, now);
+      replies.put(
+          target,
+          series == null
+              ? new ProbeSeries(1, now, now)
+              : new ProbeSeries(series.count() + 1, series.firstAt(), now));
     }
+  }
 
-    /**
-     * Records that a connector's tunnel appears to be down in this step, and returns the
-     * milliseconds since it first appeared to be down.
-     */
-    long markSuspect(PeerPlan peer, long now) {
-        suspects.add(peer.peer());
-        return now - suspectSince.computeIfAbsent(peer.peer(), _ -> now);
-    }
+  /**
+   * Records that a connector's tunnel appears to be down in this step, and returns the milliseconds
+   * since it first appeared to be down.
+   */
+  long markSuspect(PeerPlan peer, long now) {
+    suspects.add(peer.peer());
+    return now - suspectSince.computeIfAbsent(peer.peer(), _ -> now);
+  }
 
-    /** Returns whether the endpoint has replied recently. */
-    boolean isResponsive(IkeEndpoint target, long now) {
-        return currentSeries(target, now) != null;
-    }
+  /** Returns whether the endpoint has replied recently. */
+  boolean isResponsive(IkeEndpoint target, long now) {
+    return currentSeries(target, now) != null;
+  }
 
-    /** Returns whether the endpoint has sent enough replies, over at least {@code spanMillis}. */
-    boolean isConfirmed(IkeEndpoint target, long spanMillis, long now) {
-        var series = currentSeries(target, now);
-        return series != null
-                && series.count() >= REQUIRED_REPLIES
-                && series.lastAt() - series.firstAt() >= spanMillis;
-    }
+  /** Returns whether the endpoint has sent enough replies, over at least {@code spanMillis}. */
+  boolean isConfirmed(IkeEndpoint target, long spanMillis, long now) {
+    var series = currentSeries(target, now);
+    return series != null
+        && series.count() >= REQUIRED_REPLIES
+        && series.lastAt() - series.firstAt() >= spanMillis;
+  }
 
-    private @Nullable ProbeSeries currentSeries(IkeEndpoint target, long now) {
-        var series = replies.get(target);
-        return series == null || now - series.lastAt() > MAX_GAP_MILLIS ? null : series;
-    }
+  private @Nullable ProbeSeries currentSeries(IkeEndpoint target, long now) {
+    var series = replies.get(target);
+    return series == null || now - series.lastAt() > MAX_GAP_MILLIS ? null : series;
+  }
 }

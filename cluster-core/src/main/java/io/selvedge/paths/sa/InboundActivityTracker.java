@@ -15,47 +15,47 @@ import java.util.Objects;
  * Times are milliseconds on a monotonic clock.
  */
 final class InboundActivityTracker {
-    /** The time without inbound packets that shows that the other end does not use an SA. */
-    private static final long IDLE_MILLIS = 3_000;
+  /** The time without inbound packets that shows that the other end does not use an SA. */
+  private static final long IDLE_MILLIS = 3_000;
 
-    private Map<Long, Activity> activities = Map.of();
+  private Map<Long, Activity> activities = Map.of();
 
-    private record Activity(boolean usable, long since, long packets, long lastPacketAt) {}
+  private record Activity(boolean usable, long since, long packets, long lastPacketAt) {}
 
-    void observe(List<IkeSa> sas, long now) {
-        var next = new HashMap<Long, Activity>();
-        for (var sa : sas) {
-            var known = activities.get(sa.id());
-            boolean usable = IkeSaQueries.isUsable(sa);
-            long packets = IkeSaQueries.packetsIn(sa);
-            next.put(
-                    sa.id(),
-                    known == null || known.usable() != usable
-                            ? new Activity(usable, now, packets, now)
-                            : new Activity(
-                                    usable,
-                                    known.since(),
-                                    packets,
-                                    packets == known.packets() ? known.lastPacketAt() : now));
-        }
-        activities = next;
+  void observe(List<IkeSa> sas, long now) {
+    var next = new HashMap<Long, Activity>();
+    for (var sa : sas) {
+      var known = activities.get(sa.id());
+      boolean usable = IkeSaQueries.isUsable(sa);
+      long packets = IkeSaQueries.packetsIn(sa);
+      next.put(
+          sa.id(),
+          known == null || known.usable() != usable
+              ? new Activity(usable, now, packets, now)
+              : new Activity(
+                  usable,
+                  known.since(),
+                  packets,
+                  packets == known.packets() ? known.lastPacketAt() : now));
     }
+    activities = next;
+  }
 
-    /** Returns the time at which the SA was first seen, or last became usable or unusable. */
-    long since(IkeSa sa) {
-        return activity(sa).since();
-    }
+  /** Returns the time at which the SA was first seen, or last became usable or unusable. */
+  long since(IkeSa sa) {
+    return activity(sa).since();
+  }
 
-    /** Returns the time at which the SA's inbound packet counter was last seen to change. */
-    long lastPacketAt(IkeSa sa) {
-        return activity(sa).lastPacketAt();
-    }
+  /** Returns the time at which the SA's inbound packet counter was last seen to change. */
+  long lastPacketAt(IkeSa sa) {
+    return activity(sa).lastPacketAt();
+  }
 
-    boolean isIdle(IkeSa sa, long now) {
-        return now - lastPacketAt(sa) >= IDLE_MILLIS;
-    }
+  boolean isIdle(IkeSa sa, long now) {
+    return now - lastPacketAt(sa) >= IDLE_MILLIS;
+  }
 
-    private Activity activity(IkeSa sa) {
-        return Objects.requireNonNull(activities.get(sa.id()));
-    }
+  private Activity activity(IkeSa sa) {
+    return Objects.requireNonNull(activities.get(sa.id()));
+  }
 }

@@ -16,37 +16,37 @@ import java.util.function.Predicate;
  * to connect, and a peer can establish SAs and send through all of them.
  */
 final class SaLimits {
-    /** The limit on the attempts to connect to a peer, and on the IKE SAs with a remote edge. */
-    private static final int MAX_IKE_SAS = 4;
+  /** The limit on the attempts to connect to a peer, and on the IKE SAs with a remote edge. */
+  private static final int MAX_IKE_SAS = 4;
 
-    /** The limit on the CHILD_SAs in one IKE SA with a remote edge. */
-    private static final int MAX_CHILD_SAS = 8;
+  /** The limit on the CHILD_SAs in one IKE SA with a remote edge. */
+  private static final int MAX_CHILD_SAS = 8;
 
-    private SaLimits() {}
+  private SaLimits() {}
 
-    /** Adds the actions that delete the excess among all IKE SAs with a peer. */
-    static void enforce(PeerPlan peer, List<IkeSa> sas, List<PathAction> actions) {
-        // An incoming SA that is still connecting may belong to any peer, and expires by itself.
-        deleteOldest(peer, sas, sa -> sa.initiator() && IkeSaQueries.isConnecting(sa), actions);
-        if (peer.isRemoteEdge()) {
-            deleteOldest(peer, sas, sa -> sa.state() == IkeSa.State.ESTABLISHED, actions);
-            for (var sa : sas) {
-                if (sa.children().size() > MAX_CHILD_SAS) {
-                    actions.add(SaReconciler.terminate(peer.daemon(), sa, "too many CHILD_SAs"));
-                }
-            }
+  /** Adds the actions that delete the excess among all IKE SAs with a peer. */
+  static void enforce(PeerPlan peer, List<IkeSa> sas, List<PathAction> actions) {
+    // An incoming SA that is still connecting may belong to any peer, and expires by itself.
+    deleteOldest(peer, sas, sa -> sa.initiator() && IkeSaQueries.isConnecting(sa), actions);
+    if (peer.isRemoteEdge()) {
+      deleteOldest(peer, sas, sa -> sa.state() == IkeSa.State.ESTABLISHED, actions);
+      for (var sa : sas) {
+        if (sa.children().size() > MAX_CHILD_SAS) {
+          actions.add(SaReconciler.terminate(peer.daemon(), sa, "too many CHILD_SAs"));
         }
+      }
     }
+  }
 
-    private static void deleteOldest(
-            PeerPlan peer, List<IkeSa> sas, Predicate<IkeSa> counted, List<PathAction> actions) {
-        if (sas.size() > MAX_IKE_SAS) {
-            sas.stream()
-                    .filter(counted)
-                    .sorted(Comparator.comparingLong(IkeSa::id).reversed())
-                    .skip(MAX_IKE_SAS)
-                    .map(sa -> SaReconciler.terminate(peer.daemon(), sa, "too many newer IKE SAs"))
-                    .forEach(actions::add);
-        }
+  private static void deleteOldest(
+      PeerPlan peer, List<IkeSa> sas, Predicate<IkeSa> counted, List<PathAction> actions) {
+    if (sas.size() > MAX_IKE_SAS) {
+      sas.stream()
+          .filter(counted)
+          .sorted(Comparator.comparingLong(IkeSa::id).reversed())
+          .skip(MAX_IKE_SAS)
+          .map(sa -> SaReconciler.terminate(peer.daemon(), sa, "too many newer IKE SAs"))
+          .forEach(actions::add);
     }
+  }
 }

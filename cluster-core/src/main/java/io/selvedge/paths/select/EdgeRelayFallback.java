@@ -27,105 +27,101 @@ import org.jspecify.annotations.Nullable;
  * relay. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class EdgeRelayFallback {
-    /**
-     * The minimum age of a tunnel before it can be deleted as unresponsive. Until then the peer may
-     * not have installed the routes for its replies.
-     */
-    static final Duration MIN_TUNNEL_AGE = Duration.ofSeconds(4);
+  /**
+   * The minimum age of a tunnel before it can be deleted as unresponsive. Until then the peer may
+   * not have installed the routes for its replies.
+   */
+  static final Duration MIN_TUNNEL_AGE = Duration.ofSeconds(4);
 
-    /**
-     * The initial backoff before a direct tunnel that was deleted as unresponsive is initiated
-     * again. On a network that passes IKE but drops ESP, each new tunnel takes the traffic from the
-     * relay and loses it.
-     */
-    static final long BACKOFF_MIN_MILLIS = 5_000;
+  /**
+   * The initial backoff before a direct tunnel that was deleted as unresponsive is initiated again.
+   * On a network that passes IKE but drops ESP, each new tunnel takes the traffic from the relay
+   * and loses it.
+   */
+  static final long BACKOFF_MIN_MILLIS = 5_000;
 
-    private static final long BACKOFF_MAX_MILLIS = 120_000;
+  private static final long BACKOFF_MAX_MILLIS = 120_000;
 
-    private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
-    private final TransitSaManager transits;
-    private final ProbeReplyLog probes;
-    private List<PeerPlan> candidates = List.of();
+  private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
+  private final TransitSaManager transits;
+  private final ProbeReplyLog probes;
+  private List<PeerPlan> candidates = List.of();
 
-    EdgeRelayFallback(ProbeReplyLog probes) {
-        this.probes = probes;
-        this.transits = new TransitSaManager(probes);
+  EdgeRelayFallback(ProbeReplyLog probes) {
+    this.probes = probes;
+    this.transits = new TransitSaManager(probes);
+  }
+
+  /**
+   * Maintains CHILD_SAs for relayed traffic with the edges that offer to relay and whose direct
+   * paths are healthy.
+   */
+  void step(
+      Plan plan,
+      IkeSaAndRouteSnapshot observed,
+      Set<String> healthyPeers,
+      long now,
+      List<PathAction> actions) {
+    candidates =
+        plan.peers().values().stream()
+            .filter(peer -> peer.alternates().relays() && healthyPeers.contains(peer.name()))
+            .toList();
+    transits.observe(candidates, plan, observed, now);
+    transits.createMissing(candidates, observed, _ -> true, now, actions);
+    transits.choose(candidates, now, actions);
+    backingOff
+        .keySet()
+        .removeIf(peer -> transits.activeRelay() == null || probes.answers(peer, now));
+  }
+
+  /**
+   * Deletes unresponsive direct tunnels so that their traffic uses the relay edge.
+   *
+   * @param notStalled tests whether the lost probes of a peer rule out a stall
+   * @return the edge that relays, or null if none is available
+   */
+  @Nullable PeerPlan takeOver(
+      Plan plan,
+      IkeSaAndRouteSnapshot observed,
+      Predicate<PeerPlan> notStalled,
+      long now,
+      List<PathAction> actions) {
+    for (var peer : plan.peers().values()) {
+      var tunnels = PeerIkeSas.with(peer, observed);
+      if (!peer.alternates().edgeRelayRoutes().isEmpty()
+          && tunnels.isEstablished()
+          && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)
+          && notStalled.test(peer)
+          && probes.hasTimedOut(peer.address())
+          && isUnresponsive(peer, now)) {
+        backingOff.compute(
+            peer.address(),
+            (_, last) -> RetryState.after(last, now, BACKOFF_MIN_MILLIS, BACKOFF_MAX_MILLIS));
+        tunnels
+            .all()
+            .map(each ->
+                SaReconciler.terminate(
+                    peer.daemon(), each, "the tunnel is unresponsive, but a relay edge responds"))
+            .forEach(actions::add);
+      }
     }
+    return transits.activeRelay();
+  }
 
-    /**
-     * Maintains CHILD_SAs for relayed traffic with the edges that offer to relay and whose direct
-     * paths are healthy.
-     */
-    void step(
-            Plan plan,
-            IkeSaAndRouteSnapshot observed,
-            Set<String> healthyPeers,
-            long now,
-            List<PathAction> actions) {
-        candidates =
-                plan.peers().values().stream()
-                        .filter(peer ->
-                                peer.alternates().relays() && healthyPeers.contains(peer.name()))
-                        .toList();
-        transits.observe(candidates, plan, observed, now);
-        transits.createMissing(candidates, observed, _ -> true, now, actions);
-        transits.choose(candidates, now, actions);
-        backingOff
-                .keySet()
-                .removeIf(peer -> transits.activeRelay() == null || probes.answers(peer, now));
-    }
+  private boolean isUnresponsive(PeerPlan peer, long now) {
+    return candidates.stream()
+        .filter(transits::hasTransit)
+        .anyMatch(relay -> probes.isUnresponsive(peer.address(), relay.address(), now));
+  }
 
-    /**
-     * Deletes unresponsive direct tunnels so that their traffic uses the relay edge.
-     *
-     * @param notStalled tests whether the lost probes of a peer rule out a stall
-     * @return the edge that relays, or null if none is available
-     */
-    @Nullable PeerPlan takeOver(
-            Plan plan,
-            IkeSaAndRouteSnapshot observed,
-            Predicate<PeerPlan> notStalled,
-            long now,
-            List<PathAction> actions) {
-        for (var peer : plan.peers().values()) {
-            var tunnels = PeerIkeSas.with(peer, observed);
-            if (!peer.alternates().edgeRelayRoutes().isEmpty()
-                    && tunnels.isEstablished()
-                    && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)
-                    && notStalled.test(peer)
-                    && probes.hasTimedOut(peer.address())
-                    && isUnresponsive(peer, now)) {
-                backingOff.compute(
-                        peer.address(),
-                        (_, last) ->
-                                RetryState.after(
-                                        last, now, BACKOFF_MIN_MILLIS, BACKOFF_MAX_MILLIS));
-                tunnels.all()
-                        .map(each ->
-                                SaReconciler.terminate(
-                                        peer.daemon(),
-                                        each,
-                                        "the tunnel is unresponsive, but a relay edge responds"))
-                        .forEach(actions::add);
-            }
-        }
-        return transits.activeRelay();
-    }
+  /**
+   * Returns whether initiating a tunnel to the peer is suspended by backoff while an edge relays.
+   */
+  boolean backingOff(PeerPlan peer, long now) {
+    return !RetryState.isDue(backingOff.get(peer.address()), now);
+  }
 
-    private boolean isUnresponsive(PeerPlan peer, long now) {
-        return candidates.stream()
-                .filter(transits::hasTransit)
-                .anyMatch(relay -> probes.isUnresponsive(peer.address(), relay.address(), now));
-    }
-
-    /**
-     * Returns whether initiating a tunnel to the peer is suspended by backoff while an edge relays.
-     */
-    boolean backingOff(PeerPlan peer, long now) {
-        return !RetryState.isDue(backingOff.get(peer.address()), now);
-    }
-
-    boolean isSettled() {
-        return transits.isSettled();
-    }
+  boolean isSettled() {
+    return transits.isSettled();
+  }
 }

@@ -19,65 +19,61 @@ import org.jspecify.annotations.Nullable;
  * PathSelector} has selected.
  */
 final class PathClassifier {
-    private PathClassifier() {}
+  private PathClassifier() {}
 
-    static PeerPath of(
-            PeerPlan peer,
-            IkeSaAndRouteSnapshot observed,
-            boolean directHealthy,
-            boolean endToEndBlocked,
-            @Nullable PeerPlan relay,
-            long now) {
-        var connection = peer.connection();
-        var established = PeerIkeSas.with(peer, observed).current();
-        var type = typeOf(peer, !established.isEmpty(), directHealthy, relay != null);
-        boolean initiated =
-                connection != null
-                        && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
-        var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
-        var endToEnd = peer.alternates().endToEnd();
-        var encrypting =
-                type == PathType.RELAY && endToEnd != null && observed.has(endToEnd.daemon())
-                        ? PeerIkeSas.with(endToEnd, observed).current()
-                        : established;
-        var details =
-                new PeerPath.Details(
-                        type == PathType.RELAY && relay != null ? relay.name() : null,
-                        peer.daemon() == IkeDaemon.RELAY
-                                && relay != null
-                                && !relay.peer().equals(peer.peer()),
-                        usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
-                        !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum),
-                        endToEndBlocked);
-        var sas = established.isEmpty() ? encrypting : established;
-        return new PeerPath(
-                peer.name(),
-                state,
-                type,
-                sas.stream().map(IkeSa::id).toList(),
-                sas.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
-                now,
-                details);
-    }
+  static PeerPath of(
+      PeerPlan peer,
+      IkeSaAndRouteSnapshot observed,
+      boolean directHealthy,
+      boolean endToEndBlocked,
+      @Nullable PeerPlan relay,
+      long now) {
+    var connection = peer.connection();
+    var established = PeerIkeSas.with(peer, observed).current();
+    var type = typeOf(peer, !established.isEmpty(), directHealthy, relay != null);
+    boolean initiated =
+        connection != null && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
+    var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
+    var endToEnd = peer.alternates().endToEnd();
+    var encrypting =
+        type == PathType.RELAY && endToEnd != null && observed.has(endToEnd.daemon())
+            ? PeerIkeSas.with(endToEnd, observed).current()
+            : established;
+    var details =
+        new PeerPath.Details(
+            type == PathType.RELAY && relay != null ? relay.name() : null,
+            peer.daemon() == IkeDaemon.RELAY && relay != null && !relay.peer().equals(peer.peer()),
+            usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
+            !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum),
+            endToEndBlocked);
+    var sas = established.isEmpty() ? encrypting : established;
+    return new PeerPath(
+        peer.name(),
+        state,
+        type,
+        sas.stream().map(IkeSa::id).toList(),
+        sas.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
+        now,
+        details);
+  }
 
-    private static boolean usesTcp(PeerPlan nextHop, IkeSaAndRouteSnapshot observed) {
-        return nextHop.daemon() == IkeDaemon.RELAY
-                && PeerIkeSas.with(nextHop, observed).current().stream()
-                        .anyMatch(each ->
-                                each.remoteAddress()
-                                        .equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));
-    }
+  private static boolean usesTcp(PeerPlan nextHop, IkeSaAndRouteSnapshot observed) {
+    return nextHop.daemon() == IkeDaemon.RELAY
+        && PeerIkeSas.with(nextHop, observed).current().stream()
+            .anyMatch(each ->
+                each.remoteAddress().equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));
+  }
 
-    private static PathType typeOf(
-            PeerPlan peer, boolean established, boolean directHealthy, boolean relayUp) {
-        return switch (peer.daemon()) {
-            case RELAY -> established ? PathType.DIRECT : PathType.NONE;
-            case DIRECT, END_TO_END -> {
-                if (directHealthy) {
-                    yield peer.via() == PeerPlan.PathType.LAN ? PathType.LAN : PathType.DIRECT;
-                }
-                yield relayUp ? PathType.RELAY : PathType.NONE;
-            }
-        };
-    }
+  private static PathType typeOf(
+      PeerPlan peer, boolean established, boolean directHealthy, boolean relayUp) {
+    return switch (peer.daemon()) {
+      case RELAY -> established ? PathType.DIRECT : PathType.NONE;
+      case DIRECT, END_TO_END -> {
+        if (directHealthy) {
+          yield peer.via() == PeerPlan.PathType.LAN ? PathType.LAN : PathType.DIRECT;
+        }
+        yield relayUp ? PathType.RELAY : PathType.NONE;
+      }
+    };
+  }
 }

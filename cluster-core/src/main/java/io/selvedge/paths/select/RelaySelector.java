@@ -26,122 +26,120 @@ import org.jspecify.annotations.Nullable;
  * reachable. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class RelaySelector {
-    private final ConnectorFailover failover;
-    private final ConnectorSaManager handover;
+  private final ConnectorFailover failover;
+  private final ConnectorSaManager handover;
 
-    private List<PeerPlan> connectors = List.of();
-    private @Nullable PeerPlan connector;
-    private boolean isolated;
-    private Map<String, Long> packetsReceived = Map.of();
+  private List<PeerPlan> connectors = List.of();
+  private @Nullable PeerPlan connector;
+  private boolean isolated;
+  private Map<String, Long> packetsReceived = Map.of();
 
-    RelaySelector(ProbeReplyLog probes) {
-        failover = new ConnectorFailover(probes);
-        handover = new ConnectorSaManager();
+  RelaySelector(ProbeReplyLog probes) {
+    failover = new ConnectorFailover(probes);
+    handover = new ConnectorSaManager();
+  }
+
+  /**
+   * Maintains the tunnels to connectors and updates the selected connector.
+   *
+   * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
+   */
+  void step(
+      Plan plan,
+      IkeSaAndRouteSnapshot observed,
+      Set<IpAddress> unresponsive,
+      long now,
+      List<PathAction> actions) {
+    if (isConnector(plan)) {
+      connectors = List.of();
+      handover.step(plan, observed, now, actions);
+    } else {
+      var all =
+          plan.peers().values().stream()
+              .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
+              .map(PeerPlan::peer)
+              .toList();
+      connectors =
+          ConnectorRanker.preferred(plan.self(), all).stream()
+              .sorted(Comparator.comparingInt(plan.assignment().preferred()::indexOf))
+              .map(each -> Objects.requireNonNull(plan.peers().get(each)))
+              .toList();
     }
+    var withTransit =
+        connectors.stream()
+            .filter(peer -> Objects.requireNonNull(peer.connection()).transit() != null)
+            .toList();
+    failover.step(withTransit, plan, observed, now, actions);
+    connector =
+        withTransit.isEmpty()
+            ? connectors.stream()
+                .filter(peer -> PeerIkeSas.with(peer, observed).isEstablished())
+                .findFirst()
+                .orElse(null)
+            : failover.activeRelay();
+    updateIsolated(observed, unresponsive);
+  }
 
-    /**
-     * Maintains the tunnels to connectors and updates the selected connector.
-     *
-     * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
-     */
-    void step(
-            Plan plan,
-            IkeSaAndRouteSnapshot observed,
-            Set<IpAddress> unresponsive,
-            long now,
-            List<PathAction> actions) {
-        if (isConnector(plan)) {
-            connectors = List.of();
-            handover.step(plan, observed, now, actions);
-        } else {
-            var all =
-                    plan.peers().values().stream()
-                            .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
-                            .map(PeerPlan::peer)
-                            .toList();
-            connectors =
-                    ConnectorRanker.preferred(plan.self(), all).stream()
-                            .sorted(Comparator.comparingInt(plan.assignment().preferred()::indexOf))
-                            .map(each -> Objects.requireNonNull(plan.peers().get(each)))
-                            .toList();
-        }
-        var withTransit =
-                connectors.stream()
-                        .filter(peer -> Objects.requireNonNull(peer.connection()).transit() != null)
-                        .toList();
-        failover.step(withTransit, plan, observed, now, actions);
-        connector =
-                withTransit.isEmpty()
-                        ? connectors.stream()
-                                .filter(peer -> PeerIkeSas.with(peer, observed).isEstablished())
-                                .findFirst()
-                                .orElse(null)
-                        : failover.activeRelay();
-        updateIsolated(observed, unresponsive);
+  /**
+   * Updates whether the node is cut off from all connectors. The state is cleared only when a
+   * packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a
+   * deleted tunnel is absent from that set too.
+   */
+  private void updateIsolated(IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
+    var before = packetsReceived;
+    packetsReceived =
+        connectors.stream()
+            .collect(
+                Collectors.toMap(
+                    PeerPlan::name,
+                    peer -> PeerIkeSas.with(peer, observed).packets(IkeSa.ChildSa::packetsIn)));
+    if (connector == null || unresponsive.contains(connector.address())) {
+      isolated = true;
+    } else if (packetsReceived.getOrDefault(connector.name(), 0L)
+        > before.getOrDefault(connector.name(), 0L)) {
+      isolated = false;
     }
+  }
 
-    /**
-     * Updates whether the node is cut off from all connectors. The state is cleared only when a
-     * packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a
-     * deleted tunnel is absent from that set too.
-     */
-    private void updateIsolated(IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
-        var before = packetsReceived;
-        packetsReceived =
-                connectors.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        PeerPlan::name,
-                                        peer ->
-                                                PeerIkeSas.with(peer, observed)
-                                                        .packets(IkeSa.ChildSa::packetsIn)));
-        if (connector == null || unresponsive.contains(connector.address())) {
-            isolated = true;
-        } else if (packetsReceived.getOrDefault(connector.name(), 0L)
-                > before.getOrDefault(connector.name(), 0L)) {
-            isolated = false;
-        }
-    }
+  /**
+   * Returns whether the plan belongs to a connector, which accepts tunnels from nodes and may also
+   * initiate tunnels to other connectors.
+   */
+  static boolean isConnector(Plan plan) {
+    return plan.isForwarding()
+        || plan.peers().values().stream()
+            .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
+            .map(PeerPlan::connection)
+            .anyMatch(connection -> connection != null && !connection.initiator());
+  }
 
-    /**
-     * Returns whether the plan belongs to a connector, which accepts tunnels from nodes and may
-     * also initiate tunnels to other connectors.
-     */
-    static boolean isConnector(Plan plan) {
-        return plan.isForwarding()
-                || plan.peers().values().stream()
-                        .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
-                        .map(PeerPlan::connection)
-                        .anyMatch(connection -> connection != null && !connection.initiator());
-    }
+  boolean isReleased(long saId) {
+    return handover.isReleased(saId);
+  }
 
-    boolean isReleased(long saId) {
-        return handover.isReleased(saId);
-    }
+  /** Returns the node's connectors in order of preference, or an empty list on a connector. */
+  List<PeerPlan> connectors() {
+    return connectors;
+  }
 
-    /** Returns the node's connectors in order of preference, or an empty list on a connector. */
-    List<PeerPlan> connectors() {
-        return connectors;
-    }
+  /**
+   * Returns the connector that relays all traffic without a direct path, or null if no connector
+   * tunnel is established.
+   */
+  @Nullable PeerPlan connector() {
+    return connector;
+  }
 
-    /**
-     * Returns the connector that relays all traffic without a direct path, or null if no connector
-     * tunnel is established.
-     */
-    @Nullable PeerPlan connector() {
-        return connector;
-    }
+  /** Returns whether no connector responds. */
+  boolean isIsolated() {
+    return isolated;
+  }
 
-    /** Returns whether no connector responds. */
-    boolean isIsolated() {
-        return isolated;
-    }
+  ConnectorFailover failover() {
+    return failover;
+  }
 
-    ConnectorFailover failover() {
-        return failover;
-    }
-
-    boolean isSettled() {
-        return failover.isSettled();
-    }
+  boolean isSettled() {
+    return failover.isSettled();
+  }
 }

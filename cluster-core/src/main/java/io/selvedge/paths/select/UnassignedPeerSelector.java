@@ -26,81 +26,78 @@ import org.jspecify.annotations.Nullable;
  * Times are milliseconds on a monotonic clock.
  */
 public final class UnassignedPeerSelector {
-    /** The wait without any connector, which is longer than a stall of the edge's link. */
-    static final long ISOLATED_MILLIS = 10_000;
+  /** The wait without any connector, which is longer than a stall of the edge's link. */
+  static final long ISOLATED_MILLIS = 10_000;
 
-    /** The wait while one connector works, which suffices for the other to restart. */
-    static final long DEGRADED_MILLIS = 90_000;
+  /** The wait while one connector works, which suffices for the other to restart. */
+  static final long DEGRADED_MILLIS = 90_000;
 
-    /** The time for which one substitute is tried, which suffices on a slow link. */
-    static final long ATTEMPT_MILLIS = 20_000;
+  /** The time for which one substitute is tried, which suffices on a slow link. */
+  static final long ATTEMPT_MILLIS = 20_000;
 
-    private final Map<String, PeerPlan> byName = new HashMap<>();
-    private PersistentSortedMap<Subject, PeerPlan> indexed = PersistentSortedMap.empty();
-    private @Nullable Long completeAt;
-    private @Nullable Long connectedAt;
+  private final Map<String, PeerPlan> byName = new HashMap<>();
+  private PersistentSortedMap<Subject, PeerPlan> indexed = PersistentSortedMap.empty();
+  private @Nullable Long completeAt;
+  private @Nullable Long connectedAt;
 
-    /**
-     * Returns the plan with the selected peers as additional peers.
-     *
-     * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
-     */
-    public Plan addTo(
-            Plan plan, IkeSaAndRouteSnapshot listed, Set<IpAddress> unresponsive, long now) {
-        var assignment = plan.assignment();
-        if (assignment.unassigned().isEmpty()) {
-            return plan;
-        }
-        if (plan.isForwarding()) {
-            return plan.withPeers(plan.peers().withAll(connected(assignment.unassigned(), listed)));
-        }
-        Predicate<PeerPlan> responds =
-                peer ->
-                        PeerIkeSas.with(peer, listed).isEstablished()
-                                && !unresponsive.contains(peer.address());
-        long working =
-                connectors(plan, plan.peers())
-                        .filter(responds)
-                        .filter(peer ->
-                                PeerIkeSas.with(peer, listed).newestTransitId(plan.ownAddress())
-                                        != 0)
-                        .count();
-        long missing = Math.max(0, assignment.wanted() - working);
-        completeAt = completeAt == null || missing == 0 ? now : completeAt;
-        connectedAt = connectedAt == null || working > 0 ? now : connectedAt;
-        long overdue =
-                Math.max(now - completeAt - DEGRADED_MILLIS, now - connectedAt - ISOLATED_MILLIS);
-        var candidates = connectors(plan, assignment.unassigned()).toList();
-        var chosen = candidates.stream().filter(responds).findFirst();
-        if (chosen.isEmpty() && overdue >= 0) {
-            chosen =
-                    Optional.of(
-                            candidates.get((int) (overdue / ATTEMPT_MILLIS % candidates.size())));
-        }
-        return chosen.filter(_ -> missing > 0)
-                .map(peer -> plan.withPeers(plan.peers().with(peer.peer(), peer)))
-                .orElse(plan);
+  /**
+   * Returns the plan with the selected peers as additional peers.
+   *
+   * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
+   */
+  public Plan addTo(
+      Plan plan, IkeSaAndRouteSnapshot listed, Set<IpAddress> unresponsive, long now) {
+    var assignment = plan.assignment();
+    if (assignment.unassigned().isEmpty()) {
+      return plan;
     }
-
-    private Map<Subject, PeerPlan> connected(
-            PersistentSortedMap<Subject, PeerPlan> edges, IkeSaAndRouteSnapshot listed) {
-        var changed = edges.changedKeys(indexed);
-        changed.stream()
-                .map(indexed::get)
-                .filter(Objects::nonNull)
-                .forEach(edge -> byName.remove(edge.name(), edge));
-        changed.stream()
-                .map(edges::get)
-                .filter(Objects::nonNull)
-                .forEach(edge -> byName.put(edge.name(), edge));
-        indexed = edges;
-        return listed.relayPeers()
-                .flatMap(name -> Stream.ofNullable(byName.get(name)))
-                .collect(Collectors.toMap(PeerPlan::peer, edge -> edge));
+    if (plan.isForwarding()) {
+      return plan.withPeers(plan.peers().withAll(connected(assignment.unassigned(), listed)));
     }
-
-    private static Stream<PeerPlan> connectors(Plan plan, Map<Subject, PeerPlan> among) {
-        return plan.assignment().preferred().stream()
-                .flatMap(each -> Stream.ofNullable(among.get(each)));
+    Predicate<PeerPlan> responds =
+        peer ->
+            PeerIkeSas.with(peer, listed).isEstablished() && !unresponsive.contains(peer.address());
+    long working =
+        connectors(plan, plan.peers())
+            .filter(responds)
+            .filter(peer -> PeerIkeSas.with(peer, listed).newestTransitId(plan.ownAddress()) != 0)
+            .count();
+    long missing = Math.max(0, assignment.wanted() - working);
+    completeAt = completeAt == null || missing == 0 ? now : completeAt;
+    connectedAt = connectedAt == null || working > 0 ? now : connectedAt;
+    long overdue =
+        Math.max(now - completeAt - DEGRADED_MILLIS, now - connectedAt - ISOLATED_MILLIS);
+    var candidates = connectors(plan, assignment.unassigned()).toList();
+    var chosen = candidates.stream().filter(responds).findFirst();
+    if (chosen.isEmpty() && overdue >= 0) {
+      chosen = Optional.of(candidates.get((int) (overdue / ATTEMPT_MILLIS % candidates.size())));
     }
+    return chosen
+        .filter(_ -> missing > 0)
+        .map(peer -> plan.withPeers(plan.peers().with(peer.peer(), peer)))
+        .orElse(plan);
+  }
+
+  private Map<Subject, PeerPlan> connected(
+      PersistentSortedMap<Subject, PeerPlan> edges, IkeSaAndRouteSnapshot listed) {
+    var changed = edges.changedKeys(indexed);
+    changed.stream()
+        .map(indexed::get)
+        .filter(Objects::nonNull)
+        .forEach(edge -> byName.remove(edge.name(), edge));
+    changed.stream()
+        .map(edges::get)
+        .filter(Objects::nonNull)
+        .forEach(edge -> byName.put(edge.name(), edge));
+    indexed = edges;
+    return listed
+        .relayPeers()
+        .flatMap(name -> Stream.ofNullable(byName.get(name)))
+        .collect(Collectors.toMap(PeerPlan::peer, edge -> edge));
+  }
+
+  private static Stream<PeerPlan> connectors(Plan plan, Map<Subject, PeerPlan> among) {
+    return plan.assignment().preferred().stream()
+        .flatMap(each -> Stream.ofNullable(among.get(each)));
+  }
 }

@@ -9,12 +9,12 @@ import java.util.List;
  * modified appears in both lists, in its old and its new form.
  */
 public record CompiledPolicyDelta(List<PolicyResource> removed, List<PolicyResource> added) {
-    public CompiledPolicyDelta {
-        removed = List.copyOf(removed);
-        added = List.copyOf(added);
-    }
+  public CompiledPolicyDelta {
+    removed = List.copyOf(removed);
+    added = List.copyOf(added);
+  }
 
-    public boolean isEmpty() {
-        return removed.isEmpty() && added.isEmpty();
-    }
+  public boolean isEmpty() {
+    return removed.isEmpty() && added.isEmpty();
+  }
 }

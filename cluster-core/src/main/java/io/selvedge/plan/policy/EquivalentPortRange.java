@@ -20,92 +20,87 @@ import org.jspecify.annotations.Nullable;
  * @param protocol null for the protocols that policies cannot select, such as ICMP
  */
 public record EquivalentPortRange(@Nullable TransportProtocol protocol, int first, int last) {
-    private static final int PORT_MAX = 65_535;
-    private static final int MAX_LISTED = 20;
+  private static final int PORT_MAX = 65_535;
+  private static final int MAX_LISTED = 20;
 
-    /** Divides all protocols and ports at each port that the policies or the server name. */
-    public static List<EquivalentPortRange> split(
-            Collection<NetworkPolicy> policies, Collection<NamedPort> serverPorts) {
-        var starts = new EnumMap<TransportProtocol, TreeSet<Integer>>(TransportProtocol.class);
-        var ranges = new ArrayList<NetworkPolicy.Port.NumericPortRange>();
-        for (var protocol : TransportProtocol.values()) {
-            ranges.add(new NetworkPolicy.Port.NumericPortRange(protocol, 1, PORT_MAX));
-        }
-        for (var port : serverPorts) {
-            ranges.add(
-                    new NetworkPolicy.Port.NumericPortRange(
-                            port.protocol(), port.port(), port.port()));
-        }
-        for (var policy : policies) {
-            for (var rules : policy.rules().values()) {
-                for (var rule : rules) {
-                    for (var port : rule.ports()) {
-                        if (port instanceof NetworkPolicy.Port.NumericPortRange range) {
-                            ranges.add(range);
-                        }
-                    }
-                }
+  /** Divides all protocols and ports at each port that the policies or the server name. */
+  public static List<EquivalentPortRange> split(
+      Collection<NetworkPolicy> policies, Collection<NamedPort> serverPorts) {
+    var starts = new EnumMap<TransportProtocol, TreeSet<Integer>>(TransportProtocol.class);
+    var ranges = new ArrayList<NetworkPolicy.Port.NumericPortRange>();
+    for (var protocol : TransportProtocol.values()) {
+      ranges.add(new NetworkPolicy.Port.NumericPortRange(protocol, 1, PORT_MAX));
+    }
+    for (var port : serverPorts) {
+      ranges.add(
+          new NetworkPolicy.Port.NumericPortRange(port.protocol(), port.port(), port.port()));
+    }
+    for (var policy : policies) {
+      for (var rules : policy.rules().values()) {
+        for (var rule : rules) {
+          for (var port : rule.ports()) {
+            if (port instanceof NetworkPolicy.Port.NumericPortRange range) {
+              ranges.add(range);
             }
+          }
         }
-        for (var range : ranges) {
-            var ports = starts.computeIfAbsent(range.protocol(), _ -> new TreeSet<>());
-            ports.add(Math.max(1, range.first()));
-            ports.add(range.last() + 1);
-        }
-        var spans = new ArrayList<EquivalentPortRange>();
-        starts.forEach((protocol, ports) -> {
-            int first = ports.removeFirst();
-            for (int next : ports) {
-                spans.add(new EquivalentPortRange(protocol, first, next - 1));
-                first = next;
-            }
-        });
-        spans.add(new EquivalentPortRange(null, 0, 0));
-        return spans;
+      }
     }
+    for (var range : ranges) {
+      var ports = starts.computeIfAbsent(range.protocol(), _ -> new TreeSet<>());
+      ports.add(Math.max(1, range.first()));
+      ports.add(range.last() + 1);
+    }
+    var spans = new ArrayList<EquivalentPortRange>();
+    starts.forEach((protocol, ports) -> {
+      int first = ports.removeFirst();
+      for (int next : ports) {
+        spans.add(new EquivalentPortRange(protocol, first, next - 1));
+        first = next;
+      }
+    });
+    spans.add(new EquivalentPortRange(null, 0, 0));
+    return spans;
+  }
 
-    /**
-     * Describes a part of the result of {@link #split}, as in {@code 80-90/tcp, 53/udp} or {@code
-     * all ports except 80/tcp}. Both lists must be in the order of that result.
-     */
-    public static String describe(
-            List<EquivalentPortRange> selected, List<EquivalentPortRange> all) {
-        if (selected.size() == all.size()) {
-            return "all ports";
-        }
-        if (!selected.contains(all.getLast())) {
-            return list(selected);
-        }
-        var others = new ArrayList<>(all);
-        others.removeAll(selected);
-        return "all ports except " + list(others);
+  /**
+   * Describes a part of the result of {@link #split}, as in {@code 80-90/tcp, 53/udp} or {@code all
+   * ports except 80/tcp}. Both lists must be in the order of that result.
+   */
+  public static String describe(List<EquivalentPortRange> selected, List<EquivalentPortRange> all) {
+    if (selected.size() == all.size()) {
+      return "all ports";
     }
+    if (!selected.contains(all.getLast())) {
+      return list(selected);
+    }
+    var others = new ArrayList<>(all);
+    others.removeAll(selected);
+    return "all ports except " + list(others);
+  }
 
-    private static String list(List<EquivalentPortRange> spans) {
-        var merged = new ArrayList<EquivalentPortRange>();
-        for (var span : spans) {
-            boolean adjacent =
-                    !merged.isEmpty()
-                            && merged.getLast().protocol == span.protocol
-                            && merged.getLast().last + 1 == span.first;
-            merged.add(
-                    adjacent
-                            ? new EquivalentPortRange(
-                                    span.protocol, merged.removeLast().first, span.last)
-                            : span);
-        }
-        return Texts.first(merged, MAX_LISTED)
-                + (merged.size() > MAX_LISTED
-                        ? " and %d more ranges".formatted(merged.size() - MAX_LISTED)
-                        : "");
+  private static String list(List<EquivalentPortRange> spans) {
+    var merged = new ArrayList<EquivalentPortRange>();
+    for (var span : spans) {
+      boolean adjacent =
+          !merged.isEmpty()
+              && merged.getLast().protocol == span.protocol
+              && merged.getLast().last + 1 == span.first;
+      merged.add(
+          adjacent
+              ? new EquivalentPortRange(span.protocol, merged.removeLast().first, span.last)
+              : span);
     }
+    return Texts.first(merged, MAX_LISTED)
+        + (merged.size() > MAX_LISTED
+            ? " and %d more ranges".formatted(merged.size() - MAX_LISTED)
+            : "");
+  }
 
-    @Override
-    public String toString() {
-        return protocol == null
-                ? "other protocols"
-                : (first == last ? "" + first : first + "-" + last)
-                        + "/"
-                        + EnumNames.lower(protocol);
-    }
+  @Override
+  public String toString() {
+    return protocol == null
+        ? "other protocols"
+        : (first == last ? "" + first : first + "-" + last) + "/" + EnumNames.lower(protocol);
+  }
 }

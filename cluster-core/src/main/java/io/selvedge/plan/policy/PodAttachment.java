@@ -15,27 +15,27 @@ import java.util.List;
  * @param mac the MAC address that the CNI result gives the pod; empty if it is unknown
  */
 public record PodAttachment(
-        String hostInterface,
-        String namespace,
-        String name,
-        String uid,
-        List<IpAddress> addresses,
-        Bytes mac) {
-    public PodAttachment {
-        addresses = List.copyOf(addresses);
-    }
+    String hostInterface,
+    String namespace,
+    String name,
+    String uid,
+    List<IpAddress> addresses,
+    Bytes mac) {
+  public PodAttachment {
+    addresses = List.copyOf(addresses);
+  }
 
-    /** Returns this attachment for a pod whose UID is unknown. */
-    public PodAttachment withName(String podNamespace, String podName) {
-        return new PodAttachment(hostInterface, podNamespace, podName, "", addresses, mac);
-    }
+  /** Returns this attachment for a pod whose UID is unknown. */
+  public PodAttachment withName(String podNamespace, String podName) {
+    return new PodAttachment(hostInterface, podNamespace, podName, "", addresses, mac);
+  }
 
-    public PodAttachment withAddresses(List<IpAddress> remaining) {
-        return new PodAttachment(hostInterface, namespace, name, uid, remaining, mac);
-    }
+  public PodAttachment withAddresses(List<IpAddress> remaining) {
+    return new PodAttachment(hostInterface, namespace, name, uid, remaining, mac);
+  }
 
-    /** Returns {@code namespace/name}. */
-    public String id() {
-        return namespace + "/" + name;
-    }
+  /** Returns {@code namespace/name}. */
+  public String id() {
+    return namespace + "/" + name;
+  }
 }

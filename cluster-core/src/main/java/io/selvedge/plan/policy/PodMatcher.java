@@ -16,53 +16,53 @@ import org.jspecify.annotations.Nullable;
  *     its name label.
  */
 record PodMatcher(Map<String, SortedMap<String, String>> namespaces, boolean listsAllNamespaces) {
-    TriStateMatch match(PodSelector selector, PolicyPodAttributes pod) {
-        var result = matchNamespace(selector.namespaces(), pod.namespace());
-        var labels = pod.labels();
-        for (var requirement : selector.pods().requirements()) {
-            if (result == TriStateMatch.NO) {
-                break;
-            }
-            result = result.and(match(requirement, labels));
-        }
-        return result;
+  TriStateMatch match(PodSelector selector, PolicyPodAttributes pod) {
+    var result = matchNamespace(selector.namespaces(), pod.namespace());
+    var labels = pod.labels();
+    for (var requirement : selector.pods().requirements()) {
+      if (result == TriStateMatch.NO) {
+        break;
+      }
+      result = result.and(match(requirement, labels));
     }
+    return result;
+  }
 
-    /** Matches a selector against a namespace, whose name is empty if it is unknown. */
-    TriStateMatch matchNamespace(LabelSelector selector, String namespace) {
-        var result = TriStateMatch.YES;
-        for (var requirement : selector.requirements()) {
-            result = result.and(match(requirement, labels(namespace, requirement.key())));
-        }
-        return result;
+  /** Matches a selector against a namespace, whose name is empty if it is unknown. */
+  TriStateMatch matchNamespace(LabelSelector selector, String namespace) {
+    var result = TriStateMatch.YES;
+    for (var requirement : selector.requirements()) {
+      result = result.and(match(requirement, labels(namespace, requirement.key())));
     }
+    return result;
+  }
 
-    /** Returns the labels in which to look up a key of a namespace, or null if they are unknown. */
-    private @Nullable Map<String, String> labels(String namespace, String key) {
-        if (namespace.isEmpty()) {
-            return null;
-        }
-        if (key.equals(PodSelector.NAMESPACE_NAME_LABEL)) {
-            return Map.of(key, namespace);
-        }
-        var labels = namespaces.get(namespace);
-        return labels != null || listsAllNamespaces ? labels : Map.of();
+  /** Returns the labels in which to look up a key of a namespace, or null if they are unknown. */
+  private @Nullable Map<String, String> labels(String namespace, String key) {
+    if (namespace.isEmpty()) {
+      return null;
     }
+    if (key.equals(PodSelector.NAMESPACE_NAME_LABEL)) {
+      return Map.of(key, namespace);
+    }
+    var labels = namespaces.get(namespace);
+    return labels != null || listsAllNamespaces ? labels : Map.of();
+  }
 
-    private static TriStateMatch match(
-            LabelSelector.Requirement requirement, @Nullable Map<String, String> labels) {
-        return labels == null ? TriStateMatch.MAYBE : TriStateMatch.of(requirement.matches(labels));
-    }
+  private static TriStateMatch match(
+      LabelSelector.Requirement requirement, @Nullable Map<String, String> labels) {
+    return labels == null ? TriStateMatch.MAYBE : TriStateMatch.of(requirement.matches(labels));
+  }
 
-    /** Returns the only namespace that a selector can match, or "" if it can match several. */
-    static String onlyNamespace(PodSelector selector) {
-        for (var requirement : selector.namespaces().requirements()) {
-            if (requirement.key().equals(PodSelector.NAMESPACE_NAME_LABEL)
-                    && requirement.operator() == LabelSelector.Operator.IN
-                    && requirement.values().size() == 1) {
-                return requirement.values().first();
-            }
-        }
-        return "";
+  /** Returns the only namespace that a selector can match, or "" if it can match several. */
+  static String onlyNamespace(PodSelector selector) {
+    for (var requirement : selector.namespaces().requirements()) {
+      if (requirement.key().equals(PodSelector.NAMESPACE_NAME_LABEL)
+          && requirement.operator() == LabelSelector.Operator.IN
+          && requirement.values().size() == 1) {
+        return requirement.values().first();
+      }
     }
+    return "";
+  }
 }

@@ -24,53 +24,53 @@ import org.jspecify.annotations.Nullable;
  * @param runningPods the local pods according to the container runtime
  */
 public record PolicyInputs(
-        Subject self,
-        Map<Subject, NodeCidrs> nodes,
-        TrustedPolicies policies,
-        List<PodAttachment> attachments,
-        List<RunningPod> runningPods,
-        GatewayAddressSubstitutions substitutions) {
-    public PolicyInputs {
-        attachments = List.copyOf(attachments);
-        runningPods = List.copyOf(runningPods);
-    }
+    Subject self,
+    Map<Subject, NodeCidrs> nodes,
+    TrustedPolicies policies,
+    List<PodAttachment> attachments,
+    List<RunningPod> runningPods,
+    GatewayAddressSubstitutions substitutions) {
+  public PolicyInputs {
+    attachments = List.copyOf(attachments);
+    runningPods = List.copyOf(runningPods);
+  }
 
-    /** The pod CIDRs in a node's grant, and whether the node is an edge. */
-    public record NodeCidrs(boolean edge, SortedSet<Cidr> podCidrs) {}
+  /** The pod CIDRs in a node's grant, and whether the node is an edge. */
+  public record NodeCidrs(boolean edge, SortedSet<Cidr> podCidrs) {}
 
-    /** Returns the inputs with the grants of a view. */
-    public static PolicyInputs of(
-            Subject self,
-            View view,
-            TrustedPolicies policies,
-            List<PodAttachment> attachments,
-            List<RunningPod> runningPods) {
-        return new PolicyInputs(
-                self,
-                nodes(self, view, null, Map.of()),
-                policies,
-                attachments,
-                runningPods,
-                GatewayAddressSubstitutions.NONE);
-    }
+  /** Returns the inputs with the grants of a view. */
+  public static PolicyInputs of(
+      Subject self,
+      View view,
+      TrustedPolicies policies,
+      List<PodAttachment> attachments,
+      List<RunningPod> runningPods) {
+    return new PolicyInputs(
+        self,
+        nodes(self, view, null, Map.of()),
+        policies,
+        attachments,
+        runningPods,
+        GatewayAddressSubstitutions.NONE);
+  }
 
-    /**
-     * Returns the nodes of a view that belong to the same cluster as {@code self}.
-     *
-     * @param earlier a view for which this method returned {@code earlierNodes}, or null
-     */
-    public static Map<Subject, NodeCidrs> nodes(
-            Subject self, View view, @Nullable View earlier, Map<Subject, NodeCidrs> earlierNodes) {
-        var changes = new TreeMap<Subject, @Nullable NodeCidrs>();
-        var grants = view.grants();
-        for (var node : earlier == null ? grants.keySet() : grants.changedKeys(earlier.grants())) {
-            var grant = grants.get(node);
-            changes.put(
-                    node,
-                    grant == null || !node.cluster().equals(self.cluster())
-                            ? null
-                            : new NodeCidrs(grant.payload().isEdge(), grant.payload().podCidrs()));
-        }
-        return PersistentSortedMap.copyOf(earlierNodes).withAll(changes);
+  /**
+   * Returns the nodes of a view that belong to the same cluster as {@code self}.
+   *
+   * @param earlier a view for which this method returned {@code earlierNodes}, or null
+   */
+  public static Map<Subject, NodeCidrs> nodes(
+      Subject self, View view, @Nullable View earlier, Map<Subject, NodeCidrs> earlierNodes) {
+    var changes = new TreeMap<Subject, @Nullable NodeCidrs>();
+    var grants = view.grants();
+    for (var node : earlier == null ? grants.keySet() : grants.changedKeys(earlier.grants())) {
+      var grant = grants.get(node);
+      changes.put(
+          node,
+          grant == null || !node.cluster().equals(self.cluster())
+              ? null
+              : new NodeCidrs(grant.payload().isEdge(), grant.payload().podCidrs()));
     }
+    return PersistentSortedMap.copyOf(earlierNodes).withAll(changes);
+  }
 }

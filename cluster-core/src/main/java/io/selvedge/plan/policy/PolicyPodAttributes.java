@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
  * @param ports the named container ports, or null if they are unknown
  */
 public record PolicyPodAttributes(
-        String namespace,
-        String name,
-        @Nullable Map<String, String> labels,
-        @Nullable List<PodIdentity.NamedPort> ports) {
-    /** A pod of this cluster about which nothing else is known. */
-    public static final PolicyPodAttributes UNKNOWN = new PolicyPodAttributes("", "", null, null);
+    String namespace,
+    String name,
+    @Nullable Map<String, String> labels,
+    @Nullable List<PodIdentity.NamedPort> ports) {
+  /** A pod of this cluster about which nothing else is known. */
+  public static final PolicyPodAttributes UNKNOWN = new PolicyPodAttributes("", "", null, null);
 
-    public static PolicyPodAttributes of(PodIdentity pod) {
-        return pod.isOversized()
-                ? new PolicyPodAttributes(pod.namespace(), pod.name(), null, null)
-                : new PolicyPodAttributes(pod.namespace(), pod.name(), pod.labels(), pod.ports());
-    }
+  public static PolicyPodAttributes of(PodIdentity pod) {
+    return pod.isOversized()
+        ? new PolicyPodAttributes(pod.namespace(), pod.name(), null, null)
+        : new PolicyPodAttributes(pod.namespace(), pod.name(), pod.labels(), pod.ports());
+  }
 
-    /** Returns {@code namespace/name}. */
-    public String id() {
-        return namespace + "/" + name;
-    }
+  /** Returns {@code namespace/name}. */
+  public String id() {
+    return namespace + "/" + name;
+  }
 }

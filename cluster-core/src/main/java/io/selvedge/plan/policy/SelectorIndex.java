@@ -14,62 +14,62 @@ import org.jspecify.annotations.Nullable;
  * pod need not be matched against every selector. Not thread-safe.
  */
 final class SelectorIndex<V> {
-    private static final String ANY_NAMESPACE = "";
+  private static final String ANY_NAMESPACE = "";
 
-    private final Map<String, Map<PodLabel, Map<String, V>>> namespaces = new HashMap<>();
+  private final Map<String, Map<PodLabel, Map<String, V>>> namespaces = new HashMap<>();
 
-    void put(PodSelector selector, String name, V value) {
-        namespaces
-                .computeIfAbsent(PodMatcher.onlyNamespace(selector), _ -> new HashMap<>())
-                .computeIfAbsent(PodLabel.requiredBy(selector), _ -> HashMap.newHashMap(1))
-                .put(name, value);
+  void put(PodSelector selector, String name, V value) {
+    namespaces
+        .computeIfAbsent(PodMatcher.onlyNamespace(selector), _ -> new HashMap<>())
+        .computeIfAbsent(PodLabel.requiredBy(selector), _ -> HashMap.newHashMap(1))
+        .put(name, value);
+  }
+
+  /** Removes a value that was added with the same selector and name. */
+  void remove(PodSelector selector, String name) {
+    var namespace = PodMatcher.onlyNamespace(selector);
+    var label = PodLabel.requiredBy(selector);
+    var groups = Objects.requireNonNull(namespaces.get(namespace));
+    var group = Objects.requireNonNull(groups.get(label));
+    group.remove(name);
+    if (group.isEmpty()) {
+      groups.remove(label);
     }
-
-    /** Removes a value that was added with the same selector and name. */
-    void remove(PodSelector selector, String name) {
-        var namespace = PodMatcher.onlyNamespace(selector);
-        var label = PodLabel.requiredBy(selector);
-        var groups = Objects.requireNonNull(namespaces.get(namespace));
-        var group = Objects.requireNonNull(groups.get(label));
-        group.remove(name);
-        if (group.isEmpty()) {
-            groups.remove(label);
-        }
-        if (groups.isEmpty()) {
-            namespaces.remove(namespace);
-        }
+    if (groups.isEmpty()) {
+      namespaces.remove(namespace);
     }
+  }
 
-    void forEach(BiConsumer<String, V> action) {
-        forEachCandidate("", null, action);
-    }
+  void forEach(BiConsumer<String, V> action) {
+    forEachCandidate("", null, action);
+  }
 
-    /**
-     * Passes once each value whose selector can match a pod. It may also pass other values.
-     *
-     * @param namespace the pod's namespace, or empty if it is unknown
-     * @param labels the pod's labels, or null if they are unknown
-     */
-    void forEachCandidate(
-            String namespace, @Nullable Map<String, String> labels, BiConsumer<String, V> action) {
-        if (namespace.isEmpty()) {
-            namespaces.values().forEach(groups -> visit(groups, labels, action));
-        } else {
-            visit(namespaces.getOrDefault(ANY_NAMESPACE, Map.of()), labels, action);
-            visit(namespaces.getOrDefault(namespace, Map.of()), labels, action);
-        }
+  /**
+   * Passes once each value whose selector can match a pod. It may also pass other values.
+   *
+   * @param namespace the pod's namespace, or empty if it is unknown
+   * @param labels the pod's labels, or null if they are unknown
+   */
+  void forEachCandidate(
+      String namespace, @Nullable Map<String, String> labels, BiConsumer<String, V> action) {
+    if (namespace.isEmpty()) {
+      namespaces.values().forEach(groups -> visit(groups, labels, action));
+    } else {
+      visit(namespaces.getOrDefault(ANY_NAMESPACE, Map.of()), labels, action);
+      visit(namespaces.getOrDefault(namespace, Map.of()), labels, action);
     }
+  }
 
-    private void visit(
-            Map<PodLabel, Map<String, V>> groups,
-            @Nullable Map<String, String> labels,
-            BiConsumer<String, V> action) {
-        if (labels == null) {
-            groups.values().forEach(group -> group.forEach(action));
-        } else if (!groups.isEmpty()) {
-            groups.getOrDefault(PodLabel.ANY, Map.of()).forEach(action);
-            labels.forEach((key, value) ->
-                    groups.getOrDefault(new PodLabel(key, value), Map.of()).forEach(action));
-        }
+  private void visit(
+      Map<PodLabel, Map<String, V>> groups,
+      @Nullable Map<String, String> labels,
+      BiConsumer<String, V> action) {
+    if (labels == null) {
+      groups.values().forEach(group -> group.forEach(action));
+    } else if (!groups.isEmpty()) {
+      groups.getOrDefault(PodLabel.ANY, Map.of()).forEach(action);
+      labels.forEach(
+          (key, value) -> groups.getOrDefault(new PodLabel(key, value), Map.of()).forEach(action));
     }
+  }
 }

@@ -4,19 +4,19 @@ package io.selvedge.plan.policy;
 
 /** The result of a condition that may depend on unknown labels or ports. */
 enum TriStateMatch {
-    NO,
-    MAYBE,
-    YES;
+  NO,
+  MAYBE,
+  YES;
 
-    static TriStateMatch of(boolean value) {
-        return value ? YES : NO;
-    }
+  static TriStateMatch of(boolean value) {
+    return value ? YES : NO;
+  }
 
-    TriStateMatch and(TriStateMatch other) {
-        return compareTo(other) <= 0 ? this : other;
-    }
+  TriStateMatch and(TriStateMatch other) {
+    return compareTo(other) <= 0 ? this : other;
+  }
 
-    TriStateMatch or(TriStateMatch other) {
-        return compareTo(other) >= 0 ? this : other;
-    }
+  TriStateMatch or(TriStateMatch other) {
+    return compareTo(other) >= 0 ? this : other;
+  }
 }

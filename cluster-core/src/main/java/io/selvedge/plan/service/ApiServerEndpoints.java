@@ -26,89 +26,78 @@ import org.jspecify.annotations.Nullable;
  * @param warning the reason why the API server is probably unreachable; null if there is none
  */
 record ApiServerEndpoints(
-        List<EndpointCandidate> candidates, @Nullable String note, @Nullable Problem warning) {
-    /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
-    private static final List<Cidr> PRIVATE =
-            Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
-                    .map(Cidr::parse)
-                    .toList();
+    List<EndpointCandidate> candidates, @Nullable String note, @Nullable Problem warning) {
+  /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
+  private static final List<Cidr> PRIVATE =
+      Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
+          .map(Cidr::parse)
+          .toList();
 
-    /** Returns the listed endpoints unchanged, except for the API server's Service on an edge. */
-    static ApiServerEndpoints of(
-            ServiceSpec spec, List<EndpointCandidate> listed, EndpointReachabilityView locality) {
-        var settings = locality.view().fabricSettings();
-        if (settings == null
-                || !locality.own().isEdge()
-                || spec.ports().size() != 1
-                || !spec.id().equals(ServiceSpec.API_SERVER)) {
-            return new ApiServerEndpoints(listed, null, null);
-        }
-        var relayed = settings.cloud().apiServers().keySet();
-        var all = new ArrayList<EndpointCandidate>();
-        for (var address : spec.clusterIps()) {
-            if (relayed.stream().anyMatch(address::hasFamilyOf)) {
-                all.addAll(relays(address, spec.ports().first(), locality));
-            }
-        }
-        var unroutable = listed.stream().filter(each -> isPrivateUnderlay(each, locality)).toList();
-        if (!all.isEmpty()) {
-            listed.stream().filter(each -> !unroutable.contains(each)).forEach(all::add);
-            return new ApiServerEndpoints(
-                    all,
-                    "the connectors forward port %d to the API servers at %s"
-                            .formatted(CloudNetwork.API_RELAY_PORT, relayed),
-                    null);
-        }
-        return new ApiServerEndpoints(
-                listed,
-                null,
-                unroutable.isEmpty() ? null : warning(unroutable.getFirst().address(), locality));
+  /** Returns the listed endpoints unchanged, except for the API server's Service on an edge. */
+  static ApiServerEndpoints of(
+      ServiceSpec spec, List<EndpointCandidate> listed, EndpointReachabilityView locality) {
+    var settings = locality.view().fabricSettings();
+    if (settings == null
+        || !locality.own().isEdge()
+        || spec.ports().size() != 1
+        || !spec.id().equals(ServiceSpec.API_SERVER)) {
+      return new ApiServerEndpoints(listed, null, null);
     }
+    var relayed = settings.cloud().apiServers().keySet();
+    var all = new ArrayList<EndpointCandidate>();
+    for (var address : spec.clusterIps()) {
+      if (relayed.stream().anyMatch(address::hasFamilyOf)) {
+        all.addAll(relays(address, spec.ports().first(), locality));
+      }
+    }
+    var unroutable = listed.stream().filter(each -> isPrivateUnderlay(each, locality)).toList();
+    if (!all.isEmpty()) {
+      listed.stream().filter(each -> !unroutable.contains(each)).forEach(all::add);
+      return new ApiServerEndpoints(
+          all,
+          "the connectors forward port %d to the API servers at %s"
+              .formatted(CloudNetwork.API_RELAY_PORT, relayed),
+          null);
+    }
+    return new ApiServerEndpoints(
+        listed,
+        null,
+        unroutable.isEmpty() ? null : warning(unroutable.getFirst().address(), locality));
+  }
 
-    private static List<EndpointCandidate> relays(
-            IpAddress clusterIp, ServiceSpec.Port port, EndpointReachabilityView locality) {
-        var attributes =
-                ServiceSpec.PodAttributes.DEFAULT.withTargets(
-                        new TreeMap<>(Map.of(port.name(), CloudNetwork.API_RELAY_PORT)));
-        var relays = new ArrayList<EndpointCandidate>();
-        for (var connector : ConnectorRanker.forReaching(locality.self(), locality.view())) {
-            var grant = locality.grant(connector);
-            var gateway =
-                    grant == null
-                            ? null
-                            : Cidr.gatewayFor(clusterIp, grant.podCidrs()).orElse(null);
-            if (gateway != null
-                    && locality.route(connector, gateway).reach() == Reachability.TUNNEL) {
-                relays.add(
-                        new EndpointCandidate(
-                                new ServiceSpec.Pod(connector, "", gateway, attributes),
-                                gateway,
-                                null,
-                                false));
-            }
-        }
-        return relays;
+  private static List<EndpointCandidate> relays(
+      IpAddress clusterIp, ServiceSpec.Port port, EndpointReachabilityView locality) {
+    var attributes =
+        ServiceSpec.PodAttributes.DEFAULT.withTargets(
+            new TreeMap<>(Map.of(port.name(), CloudNetwork.API_RELAY_PORT)));
+    var relays = new ArrayList<EndpointCandidate>();
+    for (var connector : ConnectorRanker.forReaching(locality.self(), locality.view())) {
+      var grant = locality.grant(connector);
+      var gateway =
+          grant == null ? null : Cidr.gatewayFor(clusterIp, grant.podCidrs()).orElse(null);
+      if (gateway != null && locality.route(connector, gateway).reach() == Reachability.TUNNEL) {
+        relays.add(
+            new EndpointCandidate(
+                new ServiceSpec.Pod(connector, "", gateway, attributes), gateway, null, false));
+      }
     }
+    return relays;
+  }
 
-    private static boolean isPrivateUnderlay(
-            EndpointCandidate server, EndpointReachabilityView locality) {
-        return server.address().isWithin(PRIVATE)
-                && locality.route(server.pod().node(), server.address()).reach()
-                        == Reachability.UNDERLAY;
-    }
+  private static boolean isPrivateUnderlay(
+      EndpointCandidate server, EndpointReachabilityView locality) {
+    return server.address().isWithin(PRIVATE)
+        && locality.route(server.pod().node(), server.address()).reach() == Reachability.UNDERLAY;
+  }
 
-    private static Problem warning(IpAddress server, EndpointReachabilityView locality) {
-        boolean denied = locality.own().access().denied();
-        return Problem.warning(
-                "pods reach the API server at the private address %s only if this node's own network has a route to it, because %s"
-                        .formatted(
-                                server,
-                                denied
-                                        ? "the Node is isolated from the cloud"
-                                        : "no connector forwards to it"),
-                (denied
-                                ? "remove its cloud-access label"
-                                : "give a connector a pod CIDR of that IP family")
-                        + ", or let the API server advertise a public address");
-    }
+  private static Problem warning(IpAddress server, EndpointReachabilityView locality) {
+    boolean denied = locality.own().access().denied();
+    return Problem.warning(
+        "pods reach the API server at the private address %s only if this node's own network has a route to it, because %s"
+            .formatted(
+                server,
+                denied ? "the Node is isolated from the cloud" : "no connector forwards to it"),
+        (denied ? "remove its cloud-access label" : "give a connector a pod CIDR of that IP family")
+            + ", or let the API server advertise a public address");
+  }
 }

@@ -10,18 +10,16 @@ package io.selvedge.plan.service;
  *     clock
  */
 public record DampedPeerState(State state, int distance, long since) {
-    /** The default link for a peer with no known problems. */
-    public static final DampedPeerState STABLE = new DampedPeerState(State.STABLE, 0, 0);
+  /** The default link for a peer with no known problems. */
+  public static final DampedPeerState STABLE = new DampedPeerState(State.STABLE, 0, 0);
 
-    /** The damped link states, from best to worst. */
-    public enum State {
-        STABLE,
-        /** The link loses packets or has only just recovered. */
-        FLAPPING,
-        /**
-         * The peer has only just stopped responding, possibly because a path change is in progress.
-         */
-        INTERRUPTED,
-        DOWN
-    }
+  /** The damped link states, from best to worst. */
+  public enum State {
+    STABLE,
+    /** The link loses packets or has only just recovered. */
+    FLAPPING,
+    /** The peer has only just stopped responding, possibly because a path change is in progress. */
+    INTERRUPTED,
+    DOWN
+  }
 }

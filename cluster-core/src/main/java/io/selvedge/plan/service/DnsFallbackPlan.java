@@ -28,136 +28,131 @@ import org.jspecify.annotations.Nullable;
  * @param listeners the addresses on which this node answers other nodes, at {@link #PORT}
  */
 public record DnsFallbackPlan(
-        String bridge,
-        List<IpAddress> addresses,
-        List<Redirect> redirects,
-        List<IpAddress> listeners) {
-    /** The UDP and TCP port of a fallback server. Queries to this port are never redirected. */
-    public static final int PORT = 1054;
+    String bridge, List<IpAddress> addresses, List<Redirect> redirects, List<IpAddress> listeners) {
+  /** The UDP and TCP port of a fallback server. Queries to this port are never redirected. */
+  public static final int PORT = 1054;
 
-    /** The bit in the conntrack mark by which network policies recognize a redirected query. */
-    public static final int CONNECTION_MARK = 0x40;
+  /** The bit in the conntrack mark by which network policies recognize a redirected query. */
+  public static final int CONNECTION_MARK = 0x40;
 
-    /** The plan that changes no query. */
-    public static final DnsFallbackPlan NONE =
-            new DnsFallbackPlan("", List.of(), List.of(), List.of());
+  /** The plan that changes no query. */
+  public static final DnsFallbackPlan NONE =
+      new DnsFallbackPlan("", List.of(), List.of(), List.of());
 
-    /** The values of the setting {@code dns.fallback}. */
-    public enum Mode {
-        /** Queries are redirected to a connector. */
-        CONNECTOR,
-        /** Queries are redirected to a Community peer in the same site, or else to a connector. */
-        SITE,
-        /** Queries are dropped, so that clients retry them. */
-        DROP,
-        /** The kernel rejects queries. */
-        OFF
+  /** The values of the setting {@code dns.fallback}. */
+  public enum Mode {
+    /** Queries are redirected to a connector. */
+    CONNECTOR,
+    /** Queries are redirected to a Community peer in the same site, or else to a connector. */
+    SITE,
+    /** Queries are dropped, so that clients retry them. */
+    DROP,
+    /** The kernel rejects queries. */
+    OFF
+  }
+
+  /**
+   * The fallback server for one DNS address.
+   *
+   * @param gateway this node's pod gateway address, the source address of the host's queries
+   */
+  public record Redirect(IpAddress address, IpAddress server, IpAddress gateway) {}
+
+  public DnsFallbackPlan {
+    addresses = List.copyOf(addresses);
+    redirects = List.copyOf(redirects);
+    listeners = List.copyOf(listeners);
+  }
+
+  /** Computes the plan of a node whose pods reach its DNS server on the given path. */
+  public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsAddresses path) {
+    var own = facts.view().nodeGrant(facts.plan().self());
+    if (own == null || mode == Mode.OFF) {
+      return NONE;
     }
-
-    /**
-     * The fallback server for one DNS address.
-     *
-     * @param gateway this node's pod gateway address, the source address of the host's queries
-     */
-    public record Redirect(IpAddress address, IpAddress server, IpAddress gateway) {}
-
-    public DnsFallbackPlan {
-        addresses = List.copyOf(addresses);
-        redirects = List.copyOf(redirects);
-        listeners = List.copyOf(listeners);
+    boolean serves = own.isConnector() || (mode == Mode.SITE && own.isEdge());
+    var listeners =
+        serves
+            ? gateways(facts, own).stream().filter(facts.plan()::hasAddress).toList()
+            : List.<IpAddress>of();
+    if (facts.plan().cni().isEmpty()) {
+      return new DnsFallbackPlan("", List.of(), List.of(), listeners);
     }
-
-    /** Computes the plan of a node whose pods reach its DNS server on the given path. */
-    public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsAddresses path) {
-        var own = facts.view().nodeGrant(facts.plan().self());
-        if (own == null || mode == Mode.OFF) {
-            return NONE;
-        }
-        boolean serves = own.isConnector() || (mode == Mode.SITE && own.isEdge());
-        var listeners =
-                serves
-                        ? gateways(facts, own).stream().filter(facts.plan()::hasAddress).toList()
-                        : List.<IpAddress>of();
-        if (facts.plan().cni().isEmpty()) {
-            return new DnsFallbackPlan("", List.of(), List.of(), listeners);
-        }
-        var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
-        var redirects = new ArrayList<Redirect>();
-        for (var address : Immutable.concat(path.servers(), path.clusterIps())) {
-            var server = servers.stream().filter(address::hasFamilyOf).findFirst();
-            var gateway = Cidr.gatewayFor(address, own.podCidrs());
-            if (server.isPresent() && gateway.isPresent()) {
-                redirects.add(new Redirect(address, server.get(), gateway.get()));
-            }
-        }
-        var bridge = facts.plan().cni().firstEntry().getValue().resource().bridge();
-        return new DnsFallbackPlan(bridge, path.servers(), redirects, listeners);
+    var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
+    var redirects = new ArrayList<Redirect>();
+    for (var address : Immutable.concat(path.servers(), path.clusterIps())) {
+      var server = servers.stream().filter(address::hasFamilyOf).findFirst();
+      var gateway = Cidr.gatewayFor(address, own.podCidrs());
+      if (server.isPresent() && gateway.isPresent()) {
+        redirects.add(new Redirect(address, server.get(), gateway.get()));
+      }
     }
+    var bridge = facts.plan().cni().firstEntry().getValue().resource().bridge();
+    return new DnsFallbackPlan(bridge, path.servers(), redirects, listeners);
+  }
 
-    /** Returns the addresses of the reachable fallback servers, in order of preference. */
-    private static List<IpAddress> servers(ServiceDnsSnapshot facts, NodeGrant own, Mode mode) {
-        var sitePeers =
-                mode == Mode.SITE
-                        ? facts.plan().peers().values().stream()
-                                .filter(peer -> isSitePeer(facts, own, peer))
-                                .map(PeerPlan::peer)
-                        : Stream.<Subject>empty();
-        var connectors = ConnectorRanker.forReaching(facts.plan().self(), facts.view()).stream();
-        return Stream.concat(sitePeers, connectors)
-                .filter(node -> podPeer(facts, node) != null)
-                .filter(node ->
-                        facts.links().getOrDefault(node, DampedPeerState.STABLE).state()
-                                != DampedPeerState.State.DOWN)
-                .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
-                .flatMap(grant -> gateways(facts, grant).stream())
-                .toList();
-    }
+  /** Returns the addresses of the reachable fallback servers, in order of preference. */
+  private static List<IpAddress> servers(ServiceDnsSnapshot facts, NodeGrant own, Mode mode) {
+    var sitePeers =
+        mode == Mode.SITE
+            ? facts.plan().peers().values().stream()
+                .filter(peer -> isSitePeer(facts, own, peer))
+                .map(PeerPlan::peer)
+            : Stream.<Subject>empty();
+    var connectors = ConnectorRanker.forReaching(facts.plan().self(), facts.view()).stream();
+    return Stream.concat(sitePeers, connectors)
+        .filter(node -> podPeer(facts, node) != null)
+        .filter(node ->
+            facts.links().getOrDefault(node, DampedPeerState.STABLE).state()
+                != DampedPeerState.State.DOWN)
+        .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
+        .flatMap(grant -> gateways(facts, grant).stream())
+        .toList();
+  }
 
-    /**
-     * Returns the fabric address of the node whose pod or host has the given address, or null if
-     * that node may not use this node as its fallback server.
-     */
-    public static @Nullable IpAddress clientNode(ServiceDnsSnapshot facts, IpAddress source) {
-        var own = facts.view().nodeGrant(facts.plan().self());
-        var owner = facts.view().podCidrOwner(source.asCidr());
-        var peer = owner == null ? null : podPeer(facts, owner);
-        return own != null && peer != null && (own.isConnector() || isSitePeer(facts, own, peer))
-                ? peer.address()
-                : null;
-    }
+  /**
+   * Returns the fabric address of the node whose pod or host has the given address, or null if that
+   * node may not use this node as its fallback server.
+   */
+  public static @Nullable IpAddress clientNode(ServiceDnsSnapshot facts, IpAddress source) {
+    var own = facts.view().nodeGrant(facts.plan().self());
+    var owner = facts.view().podCidrOwner(source.asCidr());
+    var peer = owner == null ? null : podPeer(facts, owner);
+    return own != null && peer != null && (own.isConnector() || isSitePeer(facts, own, peer))
+        ? peer.address()
+        : null;
+  }
 
-    /** Returns the peer plan of a node, or null unless pods of both nodes may communicate. */
-    private static @Nullable PeerPlan podPeer(ServiceDnsSnapshot facts, Subject node) {
-        var peer = facts.plan().peers().get(node);
-        return peer == null || peer.pods().isEmpty() ? null : peer;
-    }
+  /** Returns the peer plan of a node, or null unless pods of both nodes may communicate. */
+  private static @Nullable PeerPlan podPeer(ServiceDnsSnapshot facts, Subject node) {
+    var peer = facts.plan().peers().get(node);
+    return peer == null || peer.pods().isEmpty() ? null : peer;
+  }
 
-    private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
-        var other = facts.view().nodeGrant(peer.peer());
-        return peer.kind() == PeerPlan.PeeringReason.COMMUNITY
-                && other != null
-                && other.isEdge()
-                && Objects.equals(own.site(), other.site());
-    }
+  private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
+    var other = facts.view().nodeGrant(peer.peer());
+    return peer.kind() == PeerPlan.PeeringReason.COMMUNITY
+        && other != null
+        && other.isEdge()
+        && Objects.equals(own.site(), other.site());
+  }
 
-    /**
-     * Returns the gateway address of a node's first pod CIDR in each IP family. With Calico, only a
-     * single address belongs to the host. A pod may have any other, and must not receive queries.
-     */
-    public static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
-        var settings = facts.view().fabricSettings();
-        boolean calico =
-                !node.isEdge()
-                        && settings != null
-                        && settings.cloud().cni() == CloudNetwork.Cni.CALICO;
-        var cidrs =
-                node.podCidrs().stream()
-                        .filter(cidr -> !calico || cidr.length() == cidr.base().bits())
-                        .toList();
-        return Stream.of(false, true)
-                .map(v6 -> cidrs.stream().filter(cidr -> cidr.isV6() == v6).findFirst())
-                .flatMap(Optional::stream)
-                .map(Cidr::gateway)
-                .toList();
-    }
+  /**
+   * Returns the gateway address of a node's first pod CIDR in each IP family. With Calico, only a
+   * single address belongs to the host. A pod may have any other, and must not receive queries.
+   */
+  public static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
+    var settings = facts.view().fabricSettings();
+    boolean calico =
+        !node.isEdge() && settings != null && settings.cloud().cni() == CloudNetwork.Cni.CALICO;
+    var cidrs =
+        node.podCidrs().stream()
+            .filter(cidr -> !calico || cidr.length() == cidr.base().bits())
+            .toList();
+    return Stream.of(false, true)
+        .map(v6 -> cidrs.stream().filter(cidr -> cidr.isV6() == v6).findFirst())
+        .flatMap(Optional::stream)
+        .map(Cidr::gateway)
+        .toList();
+  }
 }

@@ -19,80 +19,78 @@ import java.util.List;
  * @param omitted whether the endpoint of a global Service is left out regardless of its verdict
  */
 public record DnsRankedEndpoint(
-        EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
-    /**
-     * The endpoint selection results in the order in which DNS answers list them, best first.
-     * Results that exclude an endpoint from DNS answers come last.
-     */
-    private static final List<Verdict> RANKS =
-            List.of(
-                    Verdict.CHOSEN,
-                    Verdict.FLAPPING,
-                    Verdict.DOWN,
-                    Verdict.NOT_ALLOWED,
-                    Verdict.DRAINING,
-                    Verdict.UNREADY,
-                    Verdict.STALE);
+    EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
+  /**
+   * The endpoint selection results in the order in which DNS answers list them, best first. Results
+   * that exclude an endpoint from DNS answers come last.
+   */
+  private static final List<Verdict> RANKS =
+      List.of(
+          Verdict.CHOSEN,
+          Verdict.FLAPPING,
+          Verdict.DOWN,
+          Verdict.NOT_ALLOWED,
+          Verdict.DRAINING,
+          Verdict.UNREADY,
+          Verdict.STALE);
 
-    /** Orders endpoints from best to worst, by verdict and then by topological distance. */
-    public static final Comparator<DnsRankedEndpoint> ORDER =
-            Comparator.comparing(DnsRankedEndpoint::omitted)
-                    .thenComparingInt(each -> RANKS.indexOf(each.verdict))
-                    .thenComparing(DnsRankedEndpoint::nearness);
+  /** Orders endpoints from best to worst, by verdict and then by topological distance. */
+  public static final Comparator<DnsRankedEndpoint> ORDER =
+      Comparator.comparing(DnsRankedEndpoint::omitted)
+          .thenComparingInt(each -> RANKS.indexOf(each.verdict))
+          .thenComparing(DnsRankedEndpoint::nearness);
 
-    static DnsRankedEndpoint of(
-            EndpointCandidate candidate,
-            ServiceSpec spec,
-            boolean nearest,
-            EndpointReachabilityView locality) {
-        var pod = candidate.pod();
-        var steps =
-                !spec.options().topologyLevels().isEmpty()
-                        ? spec.options().topologyLevels()
-                        : nearest ? List.of(TopologyLevel.values()) : List.<TopologyLevel>of();
-        return new DnsRankedEndpoint(
-                candidate,
-                verdict(candidate, spec, locality),
-                steps.stream()
-                        .filter(step ->
-                                !candidate.isRemote()
-                                        && locality.shares(
-                                                step, pod.node(), pod.attributes().zone()))
-                        .findFirst()
-                        .orElse(TopologyLevel.ALL),
-                false);
+  static DnsRankedEndpoint of(
+      EndpointCandidate candidate,
+      ServiceSpec spec,
+      boolean nearest,
+      EndpointReachabilityView locality) {
+    var pod = candidate.pod();
+    var steps =
+        !spec.options().topologyLevels().isEmpty()
+            ? spec.options().topologyLevels()
+            : nearest ? List.of(TopologyLevel.values()) : List.<TopologyLevel>of();
+    return new DnsRankedEndpoint(
+        candidate,
+        verdict(candidate, spec, locality),
+        steps.stream()
+            .filter(step ->
+                !candidate.isRemote() && locality.shares(step, pod.node(), pod.attributes().zone()))
+            .findFirst()
+            .orElse(TopologyLevel.ALL),
+        false);
+  }
+
+  DnsRankedEndpoint omit() {
+    return new DnsRankedEndpoint(candidate, verdict, nearness, true);
+  }
+
+  /** Returns whether the endpoint is ready and this node can reach it. */
+  public boolean isWorking() {
+    return verdict == Verdict.CHOSEN || verdict == Verdict.FLAPPING;
+  }
+
+  /** Returns whether the endpoint is included in DNS answers. */
+  public boolean isPublished() {
+    return !omitted && RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
+  }
+
+  private static Verdict verdict(
+      EndpointCandidate candidate, ServiceSpec spec, EndpointReachabilityView locality) {
+    var condition = candidate.pod().attributes().condition();
+    if (candidate.isGone()) {
+      return Verdict.STALE;
     }
-
-    DnsRankedEndpoint omit() {
-        return new DnsRankedEndpoint(candidate, verdict, nearness, true);
+    if (condition != EndpointCondition.READY && !spec.options().publishNotReady()) {
+      return condition == EndpointCondition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
     }
-
-    /** Returns whether the endpoint is ready and this node can reach it. */
-    public boolean isWorking() {
-        return verdict == Verdict.CHOSEN || verdict == Verdict.FLAPPING;
-    }
-
-    /** Returns whether the endpoint is included in DNS answers. */
-    public boolean isPublished() {
-        return !omitted && RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
-    }
-
-    private static Verdict verdict(
-            EndpointCandidate candidate, ServiceSpec spec, EndpointReachabilityView locality) {
-        var condition = candidate.pod().attributes().condition();
-        if (candidate.isGone()) {
-            return Verdict.STALE;
-        }
-        if (condition != EndpointCondition.READY && !spec.options().publishNotReady()) {
-            return condition == EndpointCondition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
-        }
-        var route = locality.route(candidate);
-        return route.reach() == EndpointReachabilityView.Reachability.NONE
-                ? Verdict.NOT_ALLOWED
-                : switch (route.link().state()) {
-                    case STABLE -> Verdict.CHOSEN;
-                    case FLAPPING -> Verdict.FLAPPING;
-                    case INTERRUPTED, DOWN -> Verdict.DOWN;
-                };
-    }
+    var route = locality.route(candidate);
+    return route.reach() == EndpointReachabilityView.Reachability.NONE
+        ? Verdict.NOT_ALLOWED
+        : switch (route.link().state()) {
+          case STABLE -> Verdict.CHOSEN;
+          case FLAPPING -> Verdict.FLAPPING;
+          case INTERRUPTED, DOWN -> Verdict.DOWN;
+        };
+  }
 }

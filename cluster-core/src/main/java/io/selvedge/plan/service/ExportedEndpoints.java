@@ -21,49 +21,45 @@ import org.jspecify.annotations.Nullable;
  * @param claims the reports about the local Service's pods, by reporting node
  */
 record ExportedEndpoints(
-        @Nullable ServiceSpec local,
-        Map<Subject, List<LocalServicePods.Entry>> claims,
-        EndpointReachabilityView locality) {
+    @Nullable ServiceSpec local,
+    Map<Subject, List<LocalServicePods.Entry>> claims,
+    EndpointReachabilityView locality) {
 
-    /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */
-    List<EndpointCandidate> of(Exporter exporter) {
-        if (exporter.isRemote() || local == null) {
-            return exporter.endpoints().stream()
-                    .map(each ->
-                            new EndpointCandidate(
-                                    each.pod(), each.address(), null, false, exporter))
-                    .toList();
-        }
-        return EndpointCandidate.of(local, claims, locality).stream()
-                .map(each -> each.exportedBy(exporter, each.pod()))
-                .toList();
+  /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */
+  List<EndpointCandidate> of(Exporter exporter) {
+    if (exporter.isRemote() || local == null) {
+      return exporter.endpoints().stream()
+          .map(each -> new EndpointCandidate(each.pod(), each.address(), null, false, exporter))
+          .toList();
     }
+    return EndpointCandidate.of(local, claims, locality).stream()
+        .map(each -> each.exportedBy(exporter, each.pod()))
+        .toList();
+  }
 
-    /**
-     * Returns the endpoints with their target ports for the merged ports. An endpoint serves only
-     * the ports whose protocol and number its cluster has.
-     */
-    List<EndpointCandidate> of(Exporter exporter, Collection<ServiceSpec.Port> ports) {
-        var matching = new HashMap<String, ServiceSpec.Port>();
-        ports.forEach(port -> matching.compute(port.name(), (_, _) -> exporter.matching(port)));
-        var candidates = new ArrayList<EndpointCandidate>();
-        for (var each : of(exporter)) {
-            var targets = new TreeMap<>(Map.of(ServiceSpec.PodAttributes.OTHER_PORTS, 0));
-            matching.forEach((name, own) -> targets.put(name, each.pod().target(own)));
-            candidates.add(
-                    each.exportedBy(
-                            exporter,
-                            each.pod()
-                                    .withAttributes(each.pod().attributes().withTargets(targets))));
-        }
-        return candidates;
+  /**
+   * Returns the endpoints with their target ports for the merged ports. An endpoint serves only the
+   * ports whose protocol and number its cluster has.
+   */
+  List<EndpointCandidate> of(Exporter exporter, Collection<ServiceSpec.Port> ports) {
+    var matching = new HashMap<String, ServiceSpec.Port>();
+    ports.forEach(port -> matching.compute(port.name(), (_, _) -> exporter.matching(port)));
+    var candidates = new ArrayList<EndpointCandidate>();
+    for (var each : of(exporter)) {
+      var targets = new TreeMap<>(Map.of(ServiceSpec.PodAttributes.OTHER_PORTS, 0));
+      matching.forEach((name, own) -> targets.put(name, each.pod().target(own)));
+      candidates.add(
+          each.exportedBy(
+              exporter, each.pod().withAttributes(each.pod().attributes().withTargets(targets))));
     }
+    return candidates;
+  }
 
-    /** Ranks an endpoint for DNS. A remote endpoint that this node may not reach is omitted. */
-    DnsRankedEndpoint rank(EndpointCandidate candidate, ServiceSpec spec, boolean nearest) {
-        var ranked = DnsRankedEndpoint.of(candidate, spec, nearest, locality);
-        return candidate.isRemote() && ranked.verdict() == EndpointSelector.Verdict.NOT_ALLOWED
-                ? ranked.omit()
-                : ranked;
-    }
+  /** Ranks an endpoint for DNS. A remote endpoint that this node may not reach is omitted. */
+  DnsRankedEndpoint rank(EndpointCandidate candidate, ServiceSpec spec, boolean nearest) {
+    var ranked = DnsRankedEndpoint.of(candidate, spec, nearest, locality);
+    return candidate.isRemote() && ranked.verdict() == EndpointSelector.Verdict.NOT_ALLOWED
+        ? ranked.omit()
+        : ranked;
+  }
 }

@@ -16,136 +16,128 @@ import org.jspecify.annotations.Nullable;
  * failure. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class PeerHealthFlapDamper {
-    /**
-     * The time for which a peer must be unresponsive before its link is considered down. It is
-     * longer than a failover to the relay or a stall of the link.
-     */
-    static final long DOWN_DELAY_MILLIS = PathQuality.STALL_MILLIS;
+  /**
+   * The time for which a peer must be unresponsive before its link is considered down. It is longer
+   * than a failover to the relay or a stall of the link.
+   */
+  static final long DOWN_DELAY_MILLIS = PathQuality.STALL_MILLIS;
 
-    static final long PROBATION_MILLIS = 2_000;
-    static final long PROBATION_MAX_MILLIS = 64_000;
+  static final long PROBATION_MILLIS = 2_000;
+  static final long PROBATION_MAX_MILLIS = 64_000;
 
-    /**
-     * The time for which a link must stay healthy after its probation before the probation period
-     * is reset.
-     */
-    static final long RESET_MILLIS = 120_000;
+  /**
+   * The time for which a link must stay healthy after its probation before the probation period is
+   * reset.
+   */
+  static final long RESET_MILLIS = 120_000;
 
-    private static final FlapDampingPolicy HOLD_DOWN =
-            new FlapDampingPolicy(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
+  private static final FlapDampingPolicy HOLD_DOWN =
+      new FlapDampingPolicy(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
 
-    private final Map<Subject, PeerState> peerStates = new HashMap<>();
-    private Map<Subject, ProbeResult> probeResults = Map.of();
+  private final Map<Subject, PeerState> peerStates = new HashMap<>();
+  private Map<Subject, ProbeResult> probeResults = Map.of();
 
-    /** The last result of {@link #at}, which is valid until {@link #linksValidUntil}. */
-    private @Nullable Map<Subject, DampedPeerState> links;
+  /** The last result of {@link #at}, which is valid until {@link #linksValidUntil}. */
+  private @Nullable Map<Subject, DampedPeerState> links;
 
-    private long linksValidUntil;
+  private long linksValidUntil;
 
-    /**
-     * The probe result for a peer: its health, and its latency class ({@code distance}) as defined
-     * in {@link io.selvedge.model.PeerLatencies}.
-     */
-    public record ProbeResult(PathHealth health, int distance) {}
+  /**
+   * The probe result for a peer: its health, and its latency class ({@code distance}) as defined in
+   * {@link io.selvedge.model.PeerLatencies}.
+   */
+  public record ProbeResult(PathHealth health, int distance) {}
 
-    /**
-     * The damping state of one peer.
-     *
-     * @param since the time of the last health change
-     * @param probation the time for which the peer must be healthy before its link is stable again;
-     *     0 if it has never failed
-     */
-    private record PeerState(PathHealth health, long since, long probation, DampedPeerState link) {
-        PeerState updated(ProbeResult probed, long now) {
-            var next = probed.health() == PathHealth.UNKNOWN ? health : probed.health();
-            long wait = probation;
-            if (health == PathHealth.HEALTHY && next != PathHealth.HEALTHY) {
-                wait = HOLD_DOWN.afterFailure(probation, now - due());
-            }
-            var moved =
-                    probed.distance() == link.distance()
-                            ? link
-                            : new DampedPeerState(link.state(), probed.distance(), now);
-            return new PeerState(next, next == health ? since : now, wait, moved);
-        }
-
-        PeerState at(long now) {
-            var state =
-                    switch (health) {
-                        case DOWN ->
-                                now < due()
-                                        ? DampedPeerState.State.INTERRUPTED
-                                        : DampedPeerState.State.DOWN;
-                        case DEGRADED -> DampedPeerState.State.FLAPPING;
-                        case HEALTHY, UNKNOWN ->
-                                now < due()
-                                        ? DampedPeerState.State.FLAPPING
-                                        : DampedPeerState.State.STABLE;
-                    };
-            return state == link.state()
-                    ? this
-                    : new PeerState(
-                            health,
-                            since,
-                            probation,
-                            new DampedPeerState(
-                                    state,
-                                    link.distance(),
-                                    state == DampedPeerState.State.DOWN ? since : now));
-        }
-
-        long due() {
-            return since + (health == PathHealth.DOWN ? DOWN_DELAY_MILLIS : probation);
-        }
+  /**
+   * The damping state of one peer.
+   *
+   * @param since the time of the last health change
+   * @param probation the time for which the peer must be healthy before its link is stable again; 0
+   *     if it has never failed
+   */
+  private record PeerState(PathHealth health, long since, long probation, DampedPeerState link) {
+    PeerState updated(ProbeResult probed, long now) {
+      var next = probed.health() == PathHealth.UNKNOWN ? health : probed.health();
+      long wait = probation;
+      if (health == PathHealth.HEALTHY && next != PathHealth.HEALTHY) {
+        wait = HOLD_DOWN.afterFailure(probation, now - due());
+      }
+      var moved =
+          probed.distance() == link.distance()
+              ? link
+              : new DampedPeerState(link.state(), probed.distance(), now);
+      return new PeerState(next, next == health ? since : now, wait, moved);
     }
 
-    /**
-     * Records the current probe results of all peers, and forgets peers that are not in the map.
-     * The map must not be modified afterwards.
-     */
-    @SuppressWarnings("ReferenceEquality") // the same results change no state
-    public void probed(Map<Subject, ProbeResult> peers, long now) {
-        if (peers == probeResults) {
-            return;
-        }
-        probeResults = peers;
-        links = null;
-        peerStates.keySet().retainAll(peers.keySet());
-        peers.forEach((peer, probed) ->
-                peerStates.put(
-                        peer,
-                        peerStates
-                                .getOrDefault(
-                                        peer,
-                                        new PeerState(
-                                                PathHealth.UNKNOWN, now, 0, DampedPeerState.STABLE))
-                                .updated(probed, now)));
+    PeerState at(long now) {
+      var state =
+          switch (health) {
+            case DOWN ->
+                now < due() ? DampedPeerState.State.INTERRUPTED : DampedPeerState.State.DOWN;
+            case DEGRADED -> DampedPeerState.State.FLAPPING;
+            case HEALTHY, UNKNOWN ->
+                now < due() ? DampedPeerState.State.FLAPPING : DampedPeerState.State.STABLE;
+          };
+      return state == link.state()
+          ? this
+          : new PeerState(
+              health,
+              since,
+              probation,
+              new DampedPeerState(
+                  state, link.distance(), state == DampedPeerState.State.DOWN ? since : now));
     }
 
-    /** Returns the damped state of the link to each peer, as the same map until one can change. */
-    public Map<Subject, DampedPeerState> at(long now) {
-        if (links == null || now >= linksValidUntil) {
-            peerStates.replaceAll((_, peerState) -> peerState.at(now));
-            var current = new HashMap<Subject, DampedPeerState>();
-            peerStates.forEach((peer, peerState) -> current.put(peer, peerState.link()));
-            linksValidUntil = due(now);
-            links = Map.copyOf(current);
-        }
-        return links;
+    long due() {
+      return since + (health == PathHealth.DOWN ? DOWN_DELAY_MILLIS : probation);
     }
+  }
 
-    /**
-     * Returns the next time at which a link state can change without new probe results, or {@link
-     * Long#MAX_VALUE} if there is none.
-     */
-    public long due(long now) {
-        if (links != null && now < linksValidUntil) {
-            return linksValidUntil;
-        }
-        return peerStates.values().stream()
-                .mapToLong(PeerState::due)
-                .filter(due -> due > now)
-                .min()
-                .orElse(Long.MAX_VALUE);
+  /**
+   * Records the current probe results of all peers, and forgets peers that are not in the map. The
+   * map must not be modified afterwards.
+   */
+  @SuppressWarnings("ReferenceEquality") // the same results change no state
+  public void probed(Map<Subject, ProbeResult> peers, long now) {
+    if (peers == probeResults) {
+      return;
     }
+    probeResults = peers;
+    links = null;
+    peerStates.keySet().retainAll(peers.keySet());
+    peers.forEach((peer, probed) ->
+        peerStates.put(
+            peer,
+            peerStates
+                .getOrDefault(
+                    peer, new PeerState(PathHealth.UNKNOWN, now, 0, DampedPeerState.STABLE))
+                .updated(probed, now)));
+  }
+
+  /** Returns the damped state of the link to each peer, as the same map until one can change. */
+  public Map<Subject, DampedPeerState> at(long now) {
+    if (links == null || now >= linksValidUntil) {
+      peerStates.replaceAll((_, peerState) -> peerState.at(now));
+      var current = new HashMap<Subject, DampedPeerState>();
+      peerStates.forEach((peer, peerState) -> current.put(peer, peerState.link()));
+      linksValidUntil = due(now);
+      links = Map.copyOf(current);
+    }
+    return links;
+  }
+
+  /**
+   * Returns the next time at which a link state can change without new probe results, or {@link
+   * Long#MAX_VALUE} if there is none.
+   */
+  public long due(long now) {
+    if (links != null && now < linksValidUntil) {
+      return linksValidUntil;
+    }
+    return peerStates.values().stream()
+        .mapToLong(PeerState::due)
+        .filter(due -> due > now)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
 }

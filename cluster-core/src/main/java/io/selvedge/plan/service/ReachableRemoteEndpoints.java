@@ -32,116 +32,106 @@ import java.util.stream.Stream;
  * can reach.
  */
 final class ReachableRemoteEndpoints {
-    private static final DampedPeerState DOWN =
-            new DampedPeerState(DampedPeerState.State.DOWN, 0, 0);
+  private static final DampedPeerState DOWN = new DampedPeerState(DampedPeerState.State.DOWN, 0, 0);
 
-    private final ImportedServices imports;
+  private final ImportedServices imports;
 
-    /** The node's own prefixes in each shared Community that includes the node. */
-    private final Map<String, SortedSet<Cidr>> communities = new TreeMap<>();
+  /** The node's own prefixes in each shared Community that includes the node. */
+  private final Map<String, SortedSet<Cidr>> communities = new TreeMap<>();
 
-    /** The prefixes of each partner that the node may reach. */
-    private final Map<String, List<Cidr>> allowed = new HashMap<>();
+  /** The prefixes of each partner that the node may reach. */
+  private final Map<String, List<Cidr>> allowed = new HashMap<>();
 
-    /** The prefixes of the remote edges that the node reaches without any connector. */
-    private final SortedSet<Cidr> direct = new TreeSet<>();
+  /** The prefixes of the remote edges that the node reaches without any connector. */
+  private final SortedSet<Cidr> direct = new TreeSet<>();
 
-    /**
-     * The state of the best link to a connector, which all other traffic to other clusters uses.
-     */
-    private final DampedPeerState connectorLink;
+  /** The state of the best link to a connector, which all other traffic to other clusters uses. */
+  private final DampedPeerState connectorLink;
 
-    ReachableRemoteEndpoints(
-            View view,
-            Plan plan,
-            Payload.NodeGrant own,
-            Map<Subject, DampedPeerState> links,
-            TrustedExports exports) {
-        var clusterSet = view.clusterSet();
-        var home = clusterSet.own();
-        Function<Subject, DampedPeerState.State> state =
-                connector -> links.getOrDefault(connector, DampedPeerState.STABLE).state();
-        var connectors =
-                exports.isEmpty()
-                        ? List.<Subject>of()
-                        : ConnectorRanker.forReaching(plan.self(), view).stream()
-                                .filter(each -> !own.isEdge() || plan.peers().containsKey(each))
-                                .filter(each -> state.apply(each) != DampedPeerState.State.DOWN)
-                                .sorted(
-                                        Comparator.comparing(
-                                                        (Subject each) -> !each.equals(plan.self()))
-                                                .thenComparing(state))
-                                .toList();
-        this.imports = new ImportedServices(view, exports, connectors);
-        this.connectorLink =
-                connectors.isEmpty()
-                        ? DOWN
-                        : new DampedPeerState(state.apply(connectors.getFirst()), 0, 0);
-        if (home != null && !exports.isEmpty()) {
-            var member = own.isEdge() ? own.name() : ClusterSetAdmission.CLOUD_MEMBER;
-            home.admission()
-                    .communities()
-                    .forEach((community, members) -> {
-                        if (members.contains(member)) {
-                            var shared = home.podCidrs(community);
-                            communities.put(
-                                    community,
-                                    own.isEdge()
-                                            ? Cidr.intersection(own.podCidrs(), shared)
-                                            : shared);
-                        }
-                    });
-            clusterSet.partners().forEach(each -> allowed.put(each.name(), allowedPrefixes(each)));
-            var edges = plan.clusterPaths().edges();
-            var tunnels =
-                    edges.isEmpty() ? null : RemoteEdgeRecordReader.tunnelsOf(view, plan.self());
-            if (tunnels != null) {
-                tunnels.direct().stream()
-                        .flatMap(edge -> Stream.ofNullable(edges.get(edge)))
-                        .forEach(edge -> edge.routes().forEach(route -> direct.add(route.to())));
+  ReachableRemoteEndpoints(
+      View view,
+      Plan plan,
+      Payload.NodeGrant own,
+      Map<Subject, DampedPeerState> links,
+      TrustedExports exports) {
+    var clusterSet = view.clusterSet();
+    var home = clusterSet.own();
+    Function<Subject, DampedPeerState.State> state =
+        connector -> links.getOrDefault(connector, DampedPeerState.STABLE).state();
+    var connectors =
+        exports.isEmpty()
+            ? List.<Subject>of()
+            : ConnectorRanker.forReaching(plan.self(), view).stream()
+                .filter(each -> !own.isEdge() || plan.peers().containsKey(each))
+                .filter(each -> state.apply(each) != DampedPeerState.State.DOWN)
+                .sorted(
+                    Comparator.comparing((Subject each) -> !each.equals(plan.self()))
+                        .thenComparing(state))
+                .toList();
+    this.imports = new ImportedServices(view, exports, connectors);
+    this.connectorLink =
+        connectors.isEmpty() ? DOWN : new DampedPeerState(state.apply(connectors.getFirst()), 0, 0);
+    if (home != null && !exports.isEmpty()) {
+      var member = own.isEdge() ? own.name() : ClusterSetAdmission.CLOUD_MEMBER;
+      home.admission()
+          .communities()
+          .forEach((community, members) -> {
+            if (members.contains(member)) {
+              var shared = home.podCidrs(community);
+              communities.put(
+                  community, own.isEdge() ? Cidr.intersection(own.podCidrs(), shared) : shared);
             }
-        }
+          });
+      clusterSet.partners().forEach(each -> allowed.put(each.name(), allowedPrefixes(each)));
+      var edges = plan.clusterPaths().edges();
+      var tunnels = edges.isEmpty() ? null : RemoteEdgeRecordReader.tunnelsOf(view, plan.self());
+      if (tunnels != null) {
+        tunnels.direct().stream()
+            .flatMap(edge -> Stream.ofNullable(edges.get(edge)))
+            .forEach(edge -> edge.routes().forEach(route -> direct.add(route.to())));
+      }
     }
+  }
 
-    ImportedServices imports() {
-        return imports;
-    }
+  ImportedServices imports() {
+    return imports;
+  }
 
-    /** Returns the route to an endpoint of a remote cluster. */
-    EndpointReachabilityView.Route route(String cluster, IpAddress address) {
-        return new EndpointReachabilityView.Route(
-                isAllowed(cluster, address)
-                        ? EndpointReachabilityView.Reachability.TUNNEL
-                        : EndpointReachabilityView.Reachability.NONE,
-                address,
-                address.isWithin(direct)
-                        ? DampedPeerState.STABLE
-                        : imports.reaches(cluster) ? connectorLink : DOWN);
-    }
+  /** Returns the route to an endpoint of a remote cluster. */
+  EndpointReachabilityView.Route route(String cluster, IpAddress address) {
+    return new EndpointReachabilityView.Route(
+        isAllowed(cluster, address)
+            ? EndpointReachabilityView.Reachability.TUNNEL
+            : EndpointReachabilityView.Reachability.NONE,
+        address,
+        address.isWithin(direct)
+            ? DampedPeerState.STABLE
+            : imports.reaches(cluster) ? connectorLink : DOWN);
+  }
 
-    private boolean isAllowed(String cluster, IpAddress address) {
-        return address.isWithin(allowed.getOrDefault(cluster, List.of()));
-    }
+  private boolean isAllowed(String cluster, IpAddress address) {
+    return address.isWithin(allowed.getOrDefault(cluster, List.of()));
+  }
 
-    private List<Cidr> allowedPrefixes(TrustedMemberCluster remote) {
-        var prefixes = new ArrayList<Cidr>();
-        communities.forEach((community, own) ->
-                remote.podCidrs(community).stream()
-                        .filter(prefix -> own.stream().anyMatch(prefix::hasFamilyOf))
-                        .forEach(prefixes::add));
-        return prefixes;
-    }
+  private List<Cidr> allowedPrefixes(TrustedMemberCluster remote) {
+    var prefixes = new ArrayList<Cidr>();
+    communities.forEach((community, own) ->
+        remote.podCidrs(community).stream()
+            .filter(prefix -> own.stream().anyMatch(prefix::hasFamilyOf))
+            .forEach(prefixes::add));
+    return prefixes;
+  }
 
-    /**
-     * Returns the imported Services whose endpoints or routes may differ from an earlier snapshot.
-     */
-    Set<String> changedSince(ReachableRemoteEndpoints before) {
-        var changed = new HashSet<>(imports.changedSince(before.imports));
-        if (!connectorLink.equals(before.connectorLink)
-                || !communities.equals(before.communities)
-                || !direct.equals(before.direct)) {
-            changed.addAll(imports.names());
-        }
-        return changed;
+  /**
+   * Returns the imported Services whose endpoints or routes may differ from an earlier snapshot.
+   */
+  Set<String> changedSince(ReachableRemoteEndpoints before) {
+    var changed = new HashSet<>(imports.changedSince(before.imports));
+    if (!connectorLink.equals(before.connectorLink)
+        || !communities.equals(before.communities)
+        || !direct.equals(before.direct)) {
+      changed.addAll(imports.names());
     }
+    return changed;
+  }
 }

@@ -17,42 +17,42 @@ import org.jspecify.annotations.Nullable;
  * @param plan the plan that is applied to the host
  */
 public record ServiceDnsSnapshot(
-        TrustedServices services,
-        View view,
-        Plan plan,
-        Map<Subject, DampedPeerState> links,
-        TrustedExports exports) {
-    public ServiceDnsSnapshot {
-        links = Map.copyOf(links);
-    }
+    TrustedServices services,
+    View view,
+    Plan plan,
+    Map<Subject, DampedPeerState> links,
+    TrustedExports exports) {
+  public ServiceDnsSnapshot {
+    links = Map.copyOf(links);
+  }
 
-    /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
-    public FabricDns fabricDns() {
-        var settings = view.fabricSettings();
-        return settings == null ? FabricDns.DEFAULT : settings.dns();
-    }
+  /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
+  public FabricDns fabricDns() {
+    var settings = view.fabricSettings();
+    return settings == null ? FabricDns.DEFAULT : settings.dns();
+  }
 
-    /**
-     * Builds the frontend table for this snapshot, or returns null if the node has no grant. The
-     * cost grows with the size of the fabric.
-     */
-    public @Nullable ServiceFrontendPlanner frontendTable() {
-        var locality = EndpointReachabilityView.forDns(view, plan, links, null);
-        return locality == null
-                ? null
-                : new ServiceFrontendPlanner(services, locality.withExports(exports));
-    }
+  /**
+   * Builds the frontend table for this snapshot, or returns null if the node has no grant. The cost
+   * grows with the size of the fabric.
+   */
+  public @Nullable ServiceFrontendPlanner frontendTable() {
+    var locality = EndpointReachabilityView.forDns(view, plan, links, null);
+    return locality == null
+        ? null
+        : new ServiceFrontendPlanner(services, locality.withExports(exports));
+  }
 
-    /**
-     * Returns whether both snapshots have the same inputs. The check mostly compares references, so
-     * it can return false for equal snapshots.
-     */
-    @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
-    public boolean isSameAs(ServiceDnsSnapshot other) {
-        return services == other.services
-                && exports == other.exports
-                && view == other.view
-                && plan == other.plan
-                && links.equals(other.links);
-    }
+  /**
+   * Returns whether both snapshots have the same inputs. The check mostly compares references, so
+   * it can return false for equal snapshots.
+   */
+  @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
+  public boolean isSameAs(ServiceDnsSnapshot other) {
+    return services == other.services
+        && exports == other.exports
+        && view == other.view
+        && plan == other.plan
+        && links.equals(other.links);
+  }
 }

@@ -8,21 +8,21 @@ package io.selvedge.replication.gossip;
  * on the early phases and never transfer a record.
  */
 enum AntiEntropyPhase {
-    /** Finds the scopes that differ. */
-    SCOPES(4),
-    /** Finds the hash buckets that differ within a scope. */
-    BUCKETS(3),
-    /** Finds the individual records that differ. */
-    SLOTS(1);
+  /** Finds the scopes that differ. */
+  SCOPES(4),
+  /** Finds the hash buckets that differ within a scope. */
+  BUCKETS(3),
+  /** Finds the individual records that differ. */
+  SLOTS(1);
 
-    private final int eighths;
+  private final int eighths;
 
-    AntiEntropyPhase(int eighths) {
-        this.eighths = eighths;
-    }
+  AntiEntropyPhase(int eighths) {
+    this.eighths = eighths;
+  }
 
-    /** Returns the part of a budget that must remain for this phase to run. */
-    long reserve(long budget) {
-        return budget * eighths / 8;
-    }
+  /** Returns the part of a budget that must remain for this phase to run. */
+  long reserve(long budget) {
+    return budget * eighths / 8;
+  }
 }

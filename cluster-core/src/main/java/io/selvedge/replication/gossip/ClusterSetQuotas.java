@@ -13,35 +13,33 @@ import org.jspecify.annotations.Nullable;
  * so a profile that names a local key neither changes that key's quota nor obtains it.
  */
 public final class ClusterSetQuotas {
-    private final ClusterSetRecordAccessRules rules;
+  private final ClusterSetRecordAccessRules rules;
 
-    public ClusterSetQuotas(ClusterSetRecordAccessRules rules) {
-        this.rules = rules;
-    }
+  public ClusterSetQuotas(ClusterSetRecordAccessRules rules) {
+    this.rules = rules;
+  }
 
-    /**
-     * Returns a writer's quota in a scope, or null if the writer's records can be rejected without
-     * verifying them. Any key may attempt a profile, which can prove that the key is an authority.
-     */
-    @Nullable RecordQuota of(Scope scope, RecordPublicKey writer) {
-        if (!isReplicated(scope)) {
-            return null;
-        }
-        if (!(scope instanceof Scope.OfExports(var name))) {
-            return scope instanceof Scope.ClusterSet
-                    ? RecordQuota.ADMISSIONS
-                    : RecordQuota.PROFILES;
-        }
-        var cluster = rules.clusterSet().clusters().get(name);
-        if (cluster == null || !cluster.hasConnector(writer)) {
-            return null;
-        }
-        return name.equals(rules.clusterSet().self())
-                ? RecordQuota.OWN_EXPORTS
-                : RecordQuota.remoteExports(cluster.connectors().size());
+  /**
+   * Returns a writer's quota in a scope, or null if the writer's records can be rejected without
+   * verifying them. Any key may attempt a profile, which can prove that the key is an authority.
+   */
+  @Nullable RecordQuota of(Scope scope, RecordPublicKey writer) {
+    if (!isReplicated(scope)) {
+      return null;
     }
+    if (!(scope instanceof Scope.OfExports(var name))) {
+      return scope instanceof Scope.ClusterSet ? RecordQuota.ADMISSIONS : RecordQuota.PROFILES;
+    }
+    var cluster = rules.clusterSet().clusters().get(name);
+    if (cluster == null || !cluster.hasConnector(writer)) {
+      return null;
+    }
+    return name.equals(rules.clusterSet().self())
+        ? RecordQuota.OWN_EXPORTS
+        : RecordQuota.remoteExports(cluster.connectors().size());
+  }
 
-    boolean isReplicated(Scope scope) {
-        return rules.isReplicated(scope);
-    }
+  boolean isReplicated(Scope scope) {
+    return rules.isReplicated(scope);
+  }
 }

@@ -20,108 +20,104 @@ import org.jspecify.annotations.Nullable;
 
 /** Forwards each new record immediately to a few neighbours, which forward it in turn. */
 final class EagerRecordPusher {
-    /**
-     * The time for which a revocation is also pushed to new neighbours. It exceeds the recovery of
-     * a large fabric.
-     */
-    private static final Duration RECENT = Duration.ofMinutes(10);
+  /**
+   * The time for which a revocation is also pushed to new neighbours. It exceeds the recovery of a
+   * large fabric.
+   */
+  private static final Duration RECENT = Duration.ofMinutes(10);
 
-    private static final int MAX_RECENT = 16;
+  private static final int MAX_RECENT = 16;
 
-    private record Revocation(Scope scope, RecordSlotEntries entry, Instant storedAt) {}
+  private record Revocation(Scope scope, RecordSlotEntries entry, Instant storedAt) {}
 
-    private final Deque<Revocation> recent = new ArrayDeque<>();
-    private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
-    private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
-    private final IndexedRecordSet records;
-    private final ReplicatedScopes replicated;
-    private final GossipNeighbours neighbourhood;
-    private final GossipSettings settings;
+  private final Deque<Revocation> recent = new ArrayDeque<>();
+  private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
+  private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
+  private final IndexedRecordSet records;
+  private final ReplicatedScopes replicated;
+  private final GossipNeighbours neighbourhood;
+  private final GossipSettings settings;
 
-    EagerRecordPusher(
-            IndexedRecordSet records,
-            ReplicatedScopes replicated,
-            GossipNeighbours neighbourhood,
-            GossipSettings settings) {
-        this.records = records;
-        this.replicated = replicated;
-        this.neighbourhood = neighbourhood;
-        this.settings = settings;
+  EagerRecordPusher(
+      IndexedRecordSet records,
+      ReplicatedScopes replicated,
+      GossipNeighbours neighbourhood,
+      GossipSettings settings) {
+    this.records = records;
+    this.replicated = replicated;
+    this.neighbourhood = neighbourhood;
+    this.settings = settings;
+  }
+
+  /**
+   * Queues a newly stored record for the neighbours that should receive it.
+   *
+   * @param from the sender; null if the record was published locally
+   */
+  void forward(SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
+    var index = records.index(record.scope());
+    boolean urgent = record.type().equals(RecordType.REVOCATION);
+    if (index == null
+        || (from != null
+            && !urgent
+            && (replicated.isCatchingUp(index.hash(), effects.tick)
+                || isBulk(record, from, effects)))) {
+      return;
     }
-
-    /**
-     * Queues a newly stored record for the neighbours that should receive it.
-     *
-     * @param from the sender; null if the record was published locally
-     */
-    void forward(SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
-        var index = records.index(record.scope());
-        boolean urgent = record.type().equals(RecordType.REVOCATION);
-        if (index == null
-                || (from != null
-                        && !urgent
-                        && (replicated.isCatchingUp(index.hash(), effects.tick)
-                                || isBulk(record, from, effects)))) {
-            return;
-        }
-        var entry = RecordSlotEntries.of(IndexEntry.of(record));
-        effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
-                .forEach(target -> neighbourhood.offer(target, index, entry));
-        if (urgent && replicated.all()) {
-            recent.addLast(new Revocation(index.scope(), entry, effects.now));
-            if (recent.size() > MAX_RECENT) {
-                recent.removeFirst();
-            }
-        }
+    var entry = RecordSlotEntries.of(IndexEntry.of(record));
+    effects
+        .targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
+        .forEach(target -> neighbourhood.offer(target, index, entry));
+    if (urgent && replicated.all()) {
+      recent.addLast(new Revocation(index.scope(), entry, effects.now));
+      if (recent.size() > MAX_RECENT) {
+        recent.removeFirst();
+      }
     }
+  }
 
-    /** Queues the recent revocations for a neighbour that has just become reachable. */
-    void forwardRevocations(GossipNeighbour added, GossipEffects effects) {
-        recent.removeIf(each -> each.storedAt().plus(RECENT).isBefore(effects.now));
-        for (var each : recent) {
-            var index = records.index(each.scope());
-            if (index != null) {
-                neighbourhood.offer(added, index, each.entry());
-            }
-        }
+  /** Queues the recent revocations for a neighbour that has just become reachable. */
+  void forwardRevocations(GossipNeighbour added, GossipEffects effects) {
+    recent.removeIf(each -> each.storedAt().plus(RECENT).isBefore(effects.now));
+    for (var each : recent) {
+      var index = records.index(each.scope());
+      if (index != null) {
+        neighbourhood.offer(added, index, each.entry());
+      }
     }
+  }
 
-    private Collection<GossipNeighbour> targets(
-            ScopeIndex index,
-            boolean urgent,
-            @Nullable GossipNeighbour from,
-            GossipEffects effects) {
-        var subscribers =
-                neighbourhood.all().stream()
-                        .filter(each ->
-                                each != from
-                                        && (urgent
-                                                ? neighbourhood.mayPush(each, index)
-                                                : neighbourhood.mayReceive(each, index)))
-                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
-                        .toList();
-        var chosen =
-                GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
-                        .choose(subscribers, from, effects.random);
-        if (from == null || replicated.all()) {
-            // Subscribers that were not chosen may be idle, and would poll only much later.
-            neighbourhood.scheduleConfirmation(replicated.all() ? subscribers : chosen);
-        }
-        return chosen;
+  private Collection<GossipNeighbour> targets(
+      ScopeIndex index, boolean urgent, @Nullable GossipNeighbour from, GossipEffects effects) {
+    var subscribers =
+        neighbourhood.all().stream()
+            .filter(each ->
+                each != from
+                    && (urgent
+                        ? neighbourhood.mayPush(each, index)
+                        : neighbourhood.mayReceive(each, index)))
+            .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
+            .toList();
+    var chosen =
+        GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
+            .choose(subscribers, from, effects.random);
+    if (from == null || replicated.all()) {
+      // Subscribers that were not chosen may be idle, and would poll only much later.
+      neighbourhood.scheduleConfirmation(replicated.all() ? subscribers : chosen);
     }
+    return chosen;
+  }
 
-    /**
-     * Returns whether a service record from a cloud node exceeds the forwarding rate limit.
-     * Forwarding thousands of services would deliver each several times over possibly metered
-     * links, so anti-entropy distributes the excess instead. Policy snapshots have a separate
-     * limit, so that changes to services do not delay them.
-     */
-    private boolean isBulk(SignedRecord record, GossipNeighbour from, GossipEffects effects) {
-        if (replicated.all()
-                || record.scope().isInView()
-                || !from.info().isConnectorOrAuthority()) {
-            return false;
-        }
-        return !(record.type().isPolicy() ? policies : services).tryTake(1, effects.now);
+  /**
+   * Returns whether a service record from a cloud node exceeds the forwarding rate limit.
+   * Forwarding thousands of services would deliver each several times over possibly metered links,
+   * so anti-entropy distributes the excess instead. Policy snapshots have a separate limit, so that
+   * changes to services do not delay them.
+   */
+  private boolean isBulk(SignedRecord record, GossipNeighbour from, GossipEffects effects) {
+    if (replicated.all() || record.scope().isInView() || !from.info().isConnectorOrAuthority()) {
+      return false;
     }
+    return !(record.type().isPolicy() ? policies : services).tryTake(1, effects.now);
+  }
 }

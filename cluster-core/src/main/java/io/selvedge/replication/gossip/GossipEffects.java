@@ -19,51 +19,51 @@ import java.util.random.RandomGenerator;
 
 /** Collects the effects of one gossip input and returns them in execution order. */
 final class GossipEffects {
-    final Instant now;
-    final long tick;
-    final RandomGenerator random;
-    final List<SignedRecord> stored = new ArrayList<>();
-    final List<SignedRecord> dropped = new ArrayList<>();
-    final List<Effect> others = new ArrayList<>();
-    final List<Effect> sends = new ArrayList<>();
-    private final Map<RecipientKey, Collection<GossipNeighbour>> targets = new HashMap<>();
+  final Instant now;
+  final long tick;
+  final RandomGenerator random;
+  final List<SignedRecord> stored = new ArrayList<>();
+  final List<SignedRecord> dropped = new ArrayList<>();
+  final List<Effect> others = new ArrayList<>();
+  final List<Effect> sends = new ArrayList<>();
+  private final Map<RecipientKey, Collection<GossipNeighbour>> targets = new HashMap<>();
 
-    /**
-     * Creates an empty collector for one input.
-     *
-     * @param tick the number of ticks so far
-     */
-    GossipEffects(Instant now, long tick, RandomGenerator random) {
-        this.now = now;
-        this.tick = tick;
-        this.random = random;
+  /**
+   * Creates an empty collector for one input.
+   *
+   * @param tick the number of ticks so far
+   */
+  GossipEffects(Instant now, long tick, RandomGenerator random) {
+    this.now = now;
+    this.tick = tick;
+    this.random = random;
+  }
+
+  private record RecipientKey(Scope scope, boolean urgent) {}
+
+  /**
+   * Selects push targets once per scope and input, so that records of the same scope can share
+   * datagrams.
+   */
+  Collection<GossipNeighbour> targets(
+      Scope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
+    return targets.computeIfAbsent(new RecipientKey(scope, urgent), _ -> choice.get());
+  }
+
+  void reject(Subject from, RejectionReason reason, String detail) {
+    others.add(new InputRejected(from, reason, detail));
+  }
+
+  List<Effect> toList() {
+    var ordered = new ArrayList<Effect>();
+    if (!stored.isEmpty()) {
+      ordered.add(new RecordsStored(List.copyOf(stored)));
     }
-
-    private record RecipientKey(Scope scope, boolean urgent) {}
-
-    /**
-     * Selects push targets once per scope and input, so that records of the same scope can share
-     * datagrams.
-     */
-    Collection<GossipNeighbour> targets(
-            Scope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
-        return targets.computeIfAbsent(new RecipientKey(scope, urgent), _ -> choice.get());
+    if (!dropped.isEmpty()) {
+      ordered.add(new Gossip.RecordsDropped(List.copyOf(dropped)));
     }
-
-    void reject(Subject from, RejectionReason reason, String detail) {
-        others.add(new InputRejected(from, reason, detail));
-    }
-
-    List<Effect> toList() {
-        var ordered = new ArrayList<Effect>();
-        if (!stored.isEmpty()) {
-            ordered.add(new RecordsStored(List.copyOf(stored)));
-        }
-        if (!dropped.isEmpty()) {
-            ordered.add(new Gossip.RecordsDropped(List.copyOf(dropped)));
-        }
-        ordered.addAll(others);
-        ordered.addAll(sends);
-        return ordered;
-    }
+    ordered.addAll(others);
+    ordered.addAll(sends);
+    return ordered;
+  }
 }

@@ -17,352 +17,345 @@ import org.jspecify.annotations.Nullable;
 
 /** The gossip state for one reachable node: its announced scopes, push queue and rate limits. */
 final class GossipNeighbour {
-    /** The number of unanswered summaries after which polling of the neighbour backs off. */
-    private static final int MAX_UNANSWERED = 3;
+  /** The number of unanswered summaries after which polling of the neighbour backs off. */
+  private static final int MAX_UNANSWERED = 3;
 
-    /** The number of unanswered summaries after which the neighbour is assumed to be offline. */
-    private static final int OFFLINE_AFTER = 32;
+  /** The number of unanswered summaries after which the neighbour is assumed to be offline. */
+  private static final int OFFLINE_AFTER = 32;
 
-    /** Enough unanswered polls to detect a lost tunnel on a link with loss. */
-    private static final int MAX_POLLS_WITHOUT_AGREEMENT = 8;
+  /** Enough unanswered polls to detect a lost tunnel on a link with loss. */
+  private static final int MAX_POLLS_WITHOUT_AGREEMENT = 8;
 
-    /** The longest pause between an edge's polls of a cloud node that has not yet agreed. */
-    private static final int CLOUD_BACK_OFF_TICKS = 40;
+  /** The longest pause between an edge's polls of a cloud node that has not yet agreed. */
+  private static final int CLOUD_BACK_OFF_TICKS = 40;
 
-    private static final int BACK_OFF_TICKS = 4;
-    private static final int OFFLINE_BACK_OFF_TICKS = 120;
+  private static final int BACK_OFF_TICKS = 4;
+  private static final int OFFLINE_BACK_OFF_TICKS = 120;
 
-    /**
-     * The factor by which a request from an edge is charged more CPU budget than one from a cloud
-     * node. Edges need less budget, because they have fewer scopes to compare.
-     */
-    private static final int EDGE_COST_FACTOR = 5;
+  /**
+   * The factor by which a request from an edge is charged more CPU budget than one from a cloud
+   * node. Edges need less budget, because they have fewer scopes to compare.
+   */
+  private static final int EDGE_COST_FACTOR = 5;
 
-    private final Subject id;
-    private final GossipSettings settings;
-    private final PushQueue pushQueue;
-    private final TokenBucket sendBudget;
-    private final TokenBucket exportBytes;
-    private final TokenBucket exportDatagrams;
-    private final TokenBucket forgeries;
-    private final TokenBucket garbage;
-    private final TokenBucket workBudget;
-    private @Nullable Throttle cloudLimiter;
+  private final Subject id;
+  private final GossipSettings settings;
+  private final PushQueue pushQueue;
+  private final TokenBucket sendBudget;
+  private final TokenBucket exportBytes;
+  private final TokenBucket exportDatagrams;
+  private final TokenBucket forgeries;
+  private final TokenBucket garbage;
+  private final TokenBucket workBudget;
+  private @Nullable Throttle cloudLimiter;
 
-    private NeighbourInfo info;
-    private boolean hasAnnounced;
-    private boolean all;
-    private ScopeHashes announced = ScopeHashes.NONE;
-    private @Nullable Instant lastSeen;
-    private int unanswered;
-    private long nextPollTick;
-    private int pollsWithoutAgreement;
-    private long nextCloudPollTick;
-    private CachedDigest cachedDigest = CachedDigest.NOTHING;
-    private long lastReplyTick = -1;
-    private long lastAnnounceTick = -1;
-    private long openSummaryTick = -1;
-    private @Nullable ResponseBudget responseBudget;
-    private long lastResizeTick = -1;
+  private NeighbourInfo info;
+  private boolean hasAnnounced;
+  private boolean all;
+  private ScopeHashes announced = ScopeHashes.NONE;
+  private @Nullable Instant lastSeen;
+  private int unanswered;
+  private long nextPollTick;
+  private int pollsWithoutAgreement;
+  private long nextCloudPollTick;
+  private CachedDigest cachedDigest = CachedDigest.NOTHING;
+  private long lastReplyTick = -1;
+  private long lastAnnounceTick = -1;
+  private long openSummaryTick = -1;
+  private @Nullable ResponseBudget responseBudget;
+  private long lastResizeTick = -1;
 
-    /** A cached digest together with the inputs from which it was computed. */
-    private record CachedDigest(
-            long revision, Bytes localScopes, Bytes scopesDigest, Bytes digest) {
-        static final CachedDigest NOTHING =
-                new CachedDigest(-1, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
+  /** A cached digest together with the inputs from which it was computed. */
+  private record CachedDigest(long revision, Bytes localScopes, Bytes scopesDigest, Bytes digest) {
+    static final CachedDigest NOTHING = new CachedDigest(-1, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
 
-        boolean matches(long revisionNow, Bytes localScopesNow, Bytes scopesDigestNow) {
-            return revision == revisionNow
-                    && localScopes.equals(localScopesNow)
-                    && scopesDigest.equals(scopesDigestNow);
-        }
+    boolean matches(long revisionNow, Bytes localScopesNow, Bytes scopesDigestNow) {
+      return revision == revisionNow
+          && localScopes.equals(localScopesNow)
+          && scopesDigest.equals(scopesDigestNow);
     }
+  }
 
-    /**
-     * Creates the state for a newly reachable neighbour.
-     *
-     * @param cloudLimiter limits the datagrams sent to a cloud node; null for other neighbours
-     */
-    GossipNeighbour(
-            Subject id,
-            NeighbourInfo info,
-            GossipSettings settings,
-            @Nullable Throttle cloudLimiter,
-            Instant now) {
-        this.id = id;
-        this.info = info;
-        this.settings = settings;
-        this.pushQueue = new PushQueue(settings.maxQueuedSlots());
-        this.sendBudget = settings.bucketPerTick(settings.budgetBytes(), now);
-        this.exportBytes = settings.exportShare(settings.budgetBytes(), now);
-        this.exportDatagrams = new TokenBucket(FloodLimits.EXPORT_SEND, now);
-        this.forgeries = new TokenBucket(FloodLimits.FORGED_RECORDS, now);
-        this.garbage = new TokenBucket(FloodLimits.OBSOLETE_RECORDS, now);
-        this.cloudLimiter = cloudLimiter;
-        this.workBudget = new TokenBucket(FloodLimits.GOSSIP_EFFORT, now);
-    }
+  /**
+   * Creates the state for a newly reachable neighbour.
+   *
+   * @param cloudLimiter limits the datagrams sent to a cloud node; null for other neighbours
+   */
+  GossipNeighbour(
+      Subject id,
+      NeighbourInfo info,
+      GossipSettings settings,
+      @Nullable Throttle cloudLimiter,
+      Instant now) {
+    this.id = id;
+    this.info = info;
+    this.settings = settings;
+    this.pushQueue = new PushQueue(settings.maxQueuedSlots());
+    this.sendBudget = settings.bucketPerTick(settings.budgetBytes(), now);
+    this.exportBytes = settings.exportShare(settings.budgetBytes(), now);
+    this.exportDatagrams = new TokenBucket(FloodLimits.EXPORT_SEND, now);
+    this.forgeries = new TokenBucket(FloodLimits.FORGED_RECORDS, now);
+    this.garbage = new TokenBucket(FloodLimits.OBSOLETE_RECORDS, now);
+    this.cloudLimiter = cloudLimiter;
+    this.workBudget = new TokenBucket(FloodLimits.GOSSIP_EFFORT, now);
+  }
 
-    Subject id() {
-        return id;
-    }
+  Subject id() {
+    return id;
+  }
 
-    NeighbourInfo info() {
-        return info;
-    }
+  NeighbourInfo info() {
+    return info;
+  }
 
-    /** Updates the neighbour's site and rate class, and resets its polling backoff. */
-    void update(NeighbourInfo newInfo, @Nullable Throttle limiter) {
-        cloudLimiter = limiter;
-        info = newInfo;
-        resetBackoff();
-    }
+  /** Updates the neighbour's site and rate class, and resets its polling backoff. */
+  void update(NeighbourInfo newInfo, @Nullable Throttle limiter) {
+    cloudLimiter = limiter;
+    info = newInfo;
+    resetBackoff();
+  }
 
-    void resetBackoff() {
-        unanswered = 0;
-        nextPollTick = 0;
-    }
+  void resetBackoff() {
+    unanswered = 0;
+    nextPollTick = 0;
+  }
 
-    boolean replicatesAll() {
-        return all;
-    }
+  boolean replicatesAll() {
+    return all;
+  }
 
-    /**
-     * Returns the hashes of the scopes that the neighbour replicates, unless it replicates all
-     * scopes.
-     */
-    ScopeHashes announced() {
-        return announced;
-    }
+  /**
+   * Returns the hashes of the scopes that the neighbour replicates, unless it replicates all
+   * scopes.
+   */
+  ScopeHashes announced() {
+    return announced;
+  }
 
-    boolean covers(long scopeHash) {
-        return all || announced.contains(scopeHash);
-    }
+  boolean covers(long scopeHash) {
+    return all || announced.contains(scopeHash);
+  }
 
-    /**
-     * Returns the digest of the scopes that the neighbour has announced, or empty bytes before its
-     * first announcement.
-     */
-    Bytes scopesDigest() {
-        if (!hasAnnounced) {
-            return Bytes.EMPTY;
-        }
-        return all ? ReplicatedScopes.ALL : announced.digest();
+  /**
+   * Returns the digest of the scopes that the neighbour has announced, or empty bytes before its
+   * first announcement.
+   */
+  Bytes scopesDigest() {
+    if (!hasAnnounced) {
+      return Bytes.EMPTY;
     }
+    return all ? ReplicatedScopes.ALL : announced.digest();
+  }
 
-    /**
-     * Returns the digest of the stored records in the scopes that both nodes replicate. The digest
-     * is cached until the records or either node's scopes change.
-     */
-    Bytes digest(long revision, Bytes localScopes, Supplier<Bytes> compute) {
-        if (!cachedDigest.matches(revision, localScopes, scopesDigest())) {
-            cachedDigest = new CachedDigest(revision, localScopes, scopesDigest(), compute.get());
-        }
-        return cachedDigest.digest();
+  /**
+   * Returns the digest of the stored records in the scopes that both nodes replicate. The digest is
+   * cached until the records or either node's scopes change.
+   */
+  Bytes digest(long revision, Bytes localScopes, Supplier<Bytes> compute) {
+    if (!cachedDigest.matches(revision, localScopes, scopesDigest())) {
+      cachedDigest = new CachedDigest(revision, localScopes, scopesDigest(), compute.get());
     }
+    return cachedDigest.digest();
+  }
 
-    /** Applies the neighbour's announcement of its scopes. Returns false if there are too many. */
-    boolean announce(GossipMessage.ReplicatedScopeList interests) {
-        var before = interests.all() || all ? ScopeHashes.NONE : announced;
-        var after =
-                before.with(
-                        prefix(interests.after()),
-                        prefix(interests.upTo()),
-                        ScopeHashes.read(interests.hashes()));
-        if (!interests.all() && after.size() > settings.maxAnnouncedScopes()) {
-            return false;
-        }
-        hasAnnounced = true;
-        lastResizeTick = -1;
-        all = interests.all();
-        announced = all ? ScopeHashes.NONE : after;
-        return true;
+  /** Applies the neighbour's announcement of its scopes. Returns false if there are too many. */
+  boolean announce(GossipMessage.ReplicatedScopeList interests) {
+    var before = interests.all() || all ? ScopeHashes.NONE : announced;
+    var after =
+        before.with(
+            prefix(interests.after()),
+            prefix(interests.upTo()),
+            ScopeHashes.read(interests.hashes()));
+    if (!interests.all() && after.size() > settings.maxAnnouncedScopes()) {
+      return false;
     }
+    hasAnnounced = true;
+    lastResizeTick = -1;
+    all = interests.all();
+    announced = all ? ScopeHashes.NONE : after;
+    return true;
+  }
 
-    void markSeen(Instant now) {
-        lastSeen = now;
-        resetBackoff();
-    }
+  void markSeen(Instant now) {
+    lastSeen = now;
+    resetBackoff();
+  }
 
-    /**
-     * Returns the time of the neighbour's last message, or null if it has sent none since it became
-     * reachable.
-     */
-    @Nullable Instant lastSeen() {
-        return lastSeen;
-    }
+  /**
+   * Returns the time of the neighbour's last message, or null if it has sent none since it became
+   * reachable.
+   */
+  @Nullable Instant lastSeen() {
+    return lastSeen;
+  }
 
-    /**
-     * Returns whether the neighbour may be polled in this tick. Returns false during the backoff
-     * for an unresponsive neighbour.
-     */
-    boolean mayPoll(long tick) {
-        return tick >= nextPollTick && tick >= nextCloudPollTick;
-    }
+  /**
+   * Returns whether the neighbour may be polled in this tick. Returns false during the backoff for
+   * an unresponsive neighbour.
+   */
+  boolean mayPoll(long tick) {
+    return tick >= nextPollTick && tick >= nextCloudPollTick;
+  }
 
-    /**
-     * Delays an edge's next poll of a cloud node, even if that node keeps sending. Thousands of
-     * edges would otherwise keep a busy connector from finishing any comparison. The connector
-     * continues the comparisons as it has time.
-     */
-    void backOffUntilAgreement(long tick) {
-        if (++pollsWithoutAgreement > MAX_POLLS_WITHOUT_AGREEMENT) {
-            nextCloudPollTick =
-                    tick
-                            + Backoff.delayAfter(
-                                    1,
-                                    pollsWithoutAgreement - MAX_POLLS_WITHOUT_AGREEMENT,
-                                    CLOUD_BACK_OFF_TICKS);
-        }
+  /**
+   * Delays an edge's next poll of a cloud node, even if that node keeps sending. Thousands of edges
+   * would otherwise keep a busy connector from finishing any comparison. The connector continues
+   * the comparisons as it has time.
+   */
+  void backOffUntilAgreement(long tick) {
+    if (++pollsWithoutAgreement > MAX_POLLS_WITHOUT_AGREEMENT) {
+      nextCloudPollTick =
+          tick
+              + Backoff.delayAfter(
+                  1, pollsWithoutAgreement - MAX_POLLS_WITHOUT_AGREEMENT, CLOUD_BACK_OFF_TICKS);
     }
+  }
 
-    void resetCloudBackoff() {
-        pollsWithoutAgreement = 0;
-        nextCloudPollTick = 0;
-    }
+  void resetCloudBackoff() {
+    pollsWithoutAgreement = 0;
+    nextCloudPollTick = 0;
+  }
 
-    void markPolled(long tick) {
-        unanswered++;
-        if (unanswered > MAX_UNANSWERED) {
-            nextPollTick =
-                    tick
-                            + Backoff.delayAfter(
-                                    1,
-                                    unanswered - MAX_UNANSWERED,
-                                    unanswered < OFFLINE_AFTER
-                                            ? BACK_OFF_TICKS
-                                            : OFFLINE_BACK_OFF_TICKS);
-        }
+  void markPolled(long tick) {
+    unanswered++;
+    if (unanswered > MAX_UNANSWERED) {
+      nextPollTick =
+          tick
+              + Backoff.delayAfter(
+                  1,
+                  unanswered - MAX_UNANSWERED,
+                  unanswered < OFFLINE_AFTER ? BACK_OFF_TICKS : OFFLINE_BACK_OFF_TICKS);
     }
+  }
 
-    /**
-     * Allows one summary reply per tick, so that two nodes that do not know each other's scopes
-     * cannot reply to each other forever.
-     */
-    boolean tryReply(long tick) {
-        boolean allowed = lastReplyTick != tick;
-        lastReplyTick = tick;
-        return allowed;
-    }
+  /**
+   * Allows one summary reply per tick, so that two nodes that do not know each other's scopes
+   * cannot reply to each other forever.
+   */
+  boolean tryReply(long tick) {
+    boolean allowed = lastReplyTick != tick;
+    lastReplyTick = tick;
+    return allowed;
+  }
 
-    /** Allows one announcement of this node's scopes per tick. */
-    boolean tryAnnounce(long tick) {
-        boolean allowed = lastAnnounceTick != tick;
-        lastAnnounceTick = tick;
-        return allowed;
-    }
+  /** Allows one announcement of this node's scopes per tick. */
+  boolean tryAnnounce(long tick) {
+    boolean allowed = lastAnnounceTick != tick;
+    lastAnnounceTick = tick;
+    return allowed;
+  }
 
-    /** Records the tick in which a still unanswered summary was sent, or -1 to clear it. */
-    void setOpenSummary(long tick) {
-        openSummaryTick = tick;
-    }
+  /** Records the tick in which a still unanswered summary was sent, or -1 to clear it. */
+  void setOpenSummary(long tick) {
+    openSummaryTick = tick;
+  }
 
-    boolean hasOpenSummary(long tick) {
-        return openSummaryTick == tick;
-    }
+  boolean hasOpenSummary(long tick) {
+    return openSummaryTick == tick;
+  }
 
-    PushQueue pushQueue() {
-        return pushQueue;
-    }
+  PushQueue pushQueue() {
+    return pushQueue;
+  }
 
-    /**
-     * Returns whether the response budget should be recalculated: once per tick, and after the
-     * neighbour announces new scopes.
-     */
-    boolean tryResizeBudget(long tick) {
-        boolean due = lastResizeTick != tick;
-        lastResizeTick = tick;
-        return due;
-    }
+  /**
+   * Returns whether the response budget should be recalculated: once per tick, and after the
+   * neighbour announces new scopes.
+   */
+  boolean tryResizeBudget(long tick) {
+    boolean due = lastResizeTick != tick;
+    lastResizeTick = tick;
+    return due;
+  }
 
-    /** Sets the budget that responses to this neighbour are charged to; null for no limit. */
-    void setResponseBudget(@Nullable ResponseBudget budget) {
-        responseBudget = budget;
-    }
+  /** Sets the budget that responses to this neighbour are charged to; null for no limit. */
+  void setResponseBudget(@Nullable ResponseBudget budget) {
+    responseBudget = budget;
+  }
 
-    boolean hasResponseBudget(Instant now) {
-        return responseBudget == null || responseBudget.isAvailable(now);
-    }
+  boolean hasResponseBudget(Instant now) {
+    return responseBudget == null || responseBudget.isAvailable(now);
+  }
 
-    /**
-     * Charges one datagram or record that the neighbour requested to the byte budget for responses
-     * to that neighbour.
-     */
-    void chargeResponse(int recordBytes) {
-        if (responseBudget != null) {
-            responseBudget.charge(recordBytes);
-        }
+  /**
+   * Charges one datagram or record that the neighbour requested to the byte budget for responses to
+   * that neighbour.
+   */
+  void chargeResponse(int recordBytes) {
+    if (responseBudget != null) {
+      responseBudget.charge(recordBytes);
     }
+  }
 
-    boolean maySend(Instant now) {
-        return !sendBudget.isEmpty(now) && (cloudLimiter == null || cloudLimiter.left(now) > 0);
-    }
+  boolean maySend(Instant now) {
+    return !sendBudget.isEmpty(now) && (cloudLimiter == null || cloudLimiter.left(now) > 0);
+  }
 
-    /** Charges a datagram sent to the neighbour to the send rate limits. */
-    void chargeSend(int bytes, GossipRateLimitTier sender) {
-        sendBudget.take(bytes);
-        if (cloudLimiter != null) {
-            switch (sender) {
-                case EDGE, AGENT -> cloudLimiter.take();
-                case CONNECTOR -> cloudLimiter.takePeakOnly();
-                case AUTHORITY -> {}
-            }
-        }
+  /** Charges a datagram sent to the neighbour to the send rate limits. */
+  void chargeSend(int bytes, GossipRateLimitTier sender) {
+    sendBudget.take(bytes);
+    if (cloudLimiter != null) {
+      switch (sender) {
+        case EDGE, AGENT -> cloudLimiter.take();
+        case CONNECTOR -> cloudLimiter.takePeakOnly();
+        case AUTHORITY -> {}
+      }
     }
+  }
 
-    boolean maySendExports(Instant now) {
-        return !exportBytes.isEmpty(now) && !exportDatagrams.isEmpty(now);
-    }
+  boolean maySendExports(Instant now) {
+    return !exportBytes.isEmpty(now) && !exportDatagrams.isEmpty(now);
+  }
 
-    /** Charges a datagram with exports to their share of the send rate limits. */
-    void chargeExports(int bytes, GossipRateLimitTier sender) {
-        exportBytes.take(bytes);
-        if (cloudLimiter != null && sender.isRateLimited()) {
-            exportDatagrams.take(1);
-        }
+  /** Charges a datagram with exports to their share of the send rate limits. */
+  void chargeExports(int bytes, GossipRateLimitTier sender) {
+    exportBytes.take(bytes);
+    if (cloudLimiter != null && sender.isRateLimited()) {
+      exportDatagrams.take(1);
     }
+  }
 
-    /** Returns whether the neighbour's requests are still within their CPU budget. */
-    boolean hasWorkBudget(Instant now) {
-        return !workBudget.isEmpty(now);
-    }
+  /** Returns whether the neighbour's requests are still within their CPU budget. */
+  boolean hasWorkBudget(Instant now) {
+    return !workBudget.isEmpty(now);
+  }
 
-    boolean hasBudgetFor(AntiEntropyPhase phase, Instant now) {
-        return workBudget.available(now) > phase.reserve(FloodLimits.GOSSIP_EFFORT.burst())
-                && sendBudget.available(now) > phase.reserve(settings.budgetBytes())
-                && (responseBudget == null || responseBudget.hasBudgetFor(phase, now))
-                && (cloudLimiter == null
-                        || cloudLimiter.left(now) > phase.reserve(FloodLimits.PEAK_SEND.burst()));
-    }
+  boolean hasBudgetFor(AntiEntropyPhase phase, Instant now) {
+    return workBudget.available(now) > phase.reserve(FloodLimits.GOSSIP_EFFORT.burst())
+        && sendBudget.available(now) > phase.reserve(settings.budgetBytes())
+        && (responseBudget == null || responseBudget.hasBudgetFor(phase, now))
+        && (cloudLimiter == null
+            || cloudLimiter.left(now) > phase.reserve(FloodLimits.PEAK_SEND.burst()));
+  }
 
-    void chargeWork(int entries) {
-        workBudget.take(
-                info.isConnectorOrAuthority() || all ? entries : EDGE_COST_FACTOR * entries);
-    }
+  void chargeWork(int entries) {
+    workBudget.take(info.isConnectorOrAuthority() || all ? entries : EDGE_COST_FACTOR * entries);
+  }
 
-    /**
-     * Returns whether the neighbour has recently sent so many forged or garbage records that its
-     * records should be rejected without verification.
-     */
-    boolean wastesSignatures(Instant now) {
-        return forgeries.isEmpty(now) || garbage.isEmpty(now);
-    }
+  /**
+   * Returns whether the neighbour has recently sent so many forged or garbage records that its
+   * records should be rejected without verification.
+   */
+  boolean wastesSignatures(Instant now) {
+    return forgeries.isEmpty(now) || garbage.isEmpty(now);
+  }
 
-    /**
-     * Counts an already deleted record against the neighbour's limit for such records. The limit
-     * applies only if the neighbour has a response budget, which is never the case between two
-     * edges. An edge must not block another edge, which may be its only source of updates.
-     */
-    void chargeGarbage() {
-        if (responseBudget != null) {
-            garbage.take(1);
-        }
+  /**
+   * Counts an already deleted record against the neighbour's limit for such records. The limit
+   * applies only if the neighbour has a response budget, which is never the case between two edges.
+   * An edge must not block another edge, which may be its only source of updates.
+   */
+  void chargeGarbage() {
+    if (responseBudget != null) {
+      garbage.take(1);
     }
+  }
 
-    void chargeForgery() {
-        forgeries.take(1);
-    }
+  void chargeForgery() {
+    forgeries.take(1);
+  }
 
-    private static @Nullable Long prefix(@Nullable Bytes bound) {
-        return bound == null ? null : bound.longAt(0);
-    }
+  private static @Nullable Long prefix(@Nullable Bytes bound) {
+    return bound == null ? null : bound.longAt(0);
+  }
 }

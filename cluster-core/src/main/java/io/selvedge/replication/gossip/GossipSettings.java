@@ -22,59 +22,50 @@ import java.time.Instant;
  * @param maxRejectedRecords the number of rejected records to remember
  */
 public record GossipSettings(
-        Duration tick,
-        int budgetBytes,
-        int totalBytes,
-        int maxQueuedSlots,
-        int maxAnnouncedScopes,
-        long maxStoredBytes,
-        int fanOut,
-        int pushPerSite,
-        int maxRejectedRecords) {
-    public static final GossipSettings DEFAULT =
-            new GossipSettings(
-                    Duration.ofMillis(500),
-                    64 * 1024,
-                    1 << 20,
-                    4_096,
-                    4_096,
-                    256L << 20,
-                    4,
-                    2,
-                    1_024);
+    Duration tick,
+    int budgetBytes,
+    int totalBytes,
+    int maxQueuedSlots,
+    int maxAnnouncedScopes,
+    long maxStoredBytes,
+    int fanOut,
+    int pushPerSite,
+    int maxRejectedRecords) {
+  public static final GossipSettings DEFAULT =
+      new GossipSettings(
+          Duration.ofMillis(500), 64 * 1024, 1 << 20, 4_096, 4_096, 256L << 20, 4, 2, 1_024);
 
-    public GossipSettings {
-        if (tick.isNegative()
-                || tick.isZero()
-                || Math.min(budgetBytes, totalBytes) <= 0
-                || Math.min(maxQueuedSlots, maxAnnouncedScopes) <= 0
-                || maxStoredBytes <= 0
-                || Math.min(fanOut, pushPerSite) <= 0
-                || maxRejectedRecords <= 0) {
-            throw new IllegalArgumentException("all gossip settings must be positive");
-        }
+  public GossipSettings {
+    if (tick.isNegative()
+        || tick.isZero()
+        || Math.min(budgetBytes, totalBytes) <= 0
+        || Math.min(maxQueuedSlots, maxAnnouncedScopes) <= 0
+        || maxStoredBytes <= 0
+        || Math.min(fanOut, pushPerSite) <= 0
+        || maxRejectedRecords <= 0) {
+      throw new IllegalArgumentException("all gossip settings must be positive");
     }
+  }
 
-    /**
-     * Returns the rate limit for gossip bytes received from one sender. It is 25% above the rate at
-     * which a well-behaved node sends.
-     */
-    public TokenBucketRate receiveRate() {
-        return TokenBucketRate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
-    }
+  /**
+   * Returns the rate limit for gossip bytes received from one sender. It is 25% above the rate at
+   * which a well-behaved node sends.
+   */
+  public TokenBucketRate receiveRate() {
+    return TokenBucketRate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
+  }
 
-    /**
-     * Returns a full bucket for the exports' share of a budget per tick. A quarter of the budget
-     * remains for other records and for the comparisons that repair losses, however many exports
-     * another cluster publishes.
-     */
-    TokenBucket exportShare(int bytes, Instant now) {
-        return bucketPerTick(bytes - bytes / 4, now);
-    }
+  /**
+   * Returns a full bucket for the exports' share of a budget per tick. A quarter of the budget
+   * remains for other records and for the comparisons that repair losses, however many exports
+   * another cluster publishes.
+   */
+  TokenBucket exportShare(int bytes, Instant now) {
+    return bucketPerTick(bytes - bytes / 4, now);
+  }
 
-    /** Returns a full bucket that refills by the given number of bytes in each tick. */
-    TokenBucket bucketPerTick(int bytes, Instant now) {
-        return new TokenBucket(
-                TokenBucketRate.perSecond(bytes * 1_000L / tick.toMillis(), bytes), now);
-    }
+  /** Returns a full bucket that refills by the given number of bytes in each tick. */
+  TokenBucket bucketPerTick(int bytes, Instant now) {
+    return new TokenBucket(TokenBucketRate.perSecond(bytes * 1_000L / tick.toMillis(), bytes), now);
+  }
 }

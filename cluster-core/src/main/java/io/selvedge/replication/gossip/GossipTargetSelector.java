@@ -22,89 +22,89 @@ import org.jspecify.annotations.Nullable;
  * forward the record to them.
  */
 record GossipTargetSelector(int targets, int perSite, boolean replicatesAll, String site) {
-    /**
-     * The maximum number of subscribers to which a record's writer or a cloud node pushes the
-     * record directly. With more subscribers, only a sample is chosen. The value is enough for a
-     * Community of 100 nodes and the other nodes that replicate their records.
-     */
-    static final int MAX_BROADCAST = 256;
+  /**
+   * The maximum number of subscribers to which a record's writer or a cloud node pushes the record
+   * directly. With more subscribers, only a sample is chosen. The value is enough for a Community
+   * of 100 nodes and the other nodes that replicate their records.
+   */
+  static final int MAX_BROADCAST = 256;
 
-    /** Creates the fan-out from the gossip settings, doubled for urgent records. */
-    static GossipTargetSelector of(
-            GossipSettings settings, boolean urgent, boolean replicatesAll, String site) {
-        int times = urgent ? 2 : 1;
-        return new GossipTargetSelector(
-                settings.fanOut() * times, settings.pushPerSite() * times, replicatesAll, site);
-    }
+  /** Creates the fan-out from the gossip settings, doubled for urgent records. */
+  static GossipTargetSelector of(
+      GossipSettings settings, boolean urgent, boolean replicatesAll, String site) {
+    int times = urgent ? 2 : 1;
+    return new GossipTargetSelector(
+        settings.fanOut() * times, settings.pushPerSite() * times, replicatesAll, site);
+  }
 
-    /**
-     * Selects push targets among the neighbours that replicate the record's scope and did not send
-     * it.
-     *
-     * @param from the sender; null if the record was published locally
-     */
-    Collection<GossipNeighbour> choose(
-            Collection<GossipNeighbour> subscribers,
-            @Nullable GossipNeighbour from,
-            RandomGenerator random) {
-        var candidates = new ArrayList<>(subscribers);
-        for (int i = candidates.size() - 1; i > 0; i--) {
-            Collections.swap(candidates, i, random.nextInt(i + 1));
-        }
-        if (candidates.size() <= MAX_BROADCAST && (replicatesAll || from == null)) {
-            return candidates;
-        }
-        if (replicatesAll) {
-            return choosePerSite(candidates);
-        }
-        boolean fromCloud = from != null && isCloudNode(from);
-        return chooseAcrossSites(candidates, fromCloud);
+  /**
+   * Selects push targets among the neighbours that replicate the record's scope and did not send
+   * it.
+   *
+   * @param from the sender; null if the record was published locally
+   */
+  Collection<GossipNeighbour> choose(
+      Collection<GossipNeighbour> subscribers,
+      @Nullable GossipNeighbour from,
+      RandomGenerator random) {
+    var candidates = new ArrayList<>(subscribers);
+    for (int i = candidates.size() - 1; i > 0; i--) {
+      Collections.swap(candidates, i, random.nextInt(i + 1));
     }
+    if (candidates.size() <= MAX_BROADCAST && (replicatesAll || from == null)) {
+      return candidates;
+    }
+    if (replicatesAll) {
+      return choosePerSite(candidates);
+    }
+    boolean fromCloud = from != null && isCloudNode(from);
+    return chooseAcrossSites(candidates, fromCloud);
+  }
 
-    private List<GossipNeighbour> choosePerSite(List<GossipNeighbour> candidates) {
-        var chosen = new ArrayList<GossipNeighbour>();
-        var counts = new HashMap<String, Integer>();
-        for (var each : candidates) {
-            if (isCloudNode(each) || counts.merge(each.info().site(), 1, Integer::sum) <= perSite) {
-                chosen.add(each);
-            }
-        }
-        return chosen;
+  private List<GossipNeighbour> choosePerSite(List<GossipNeighbour> candidates) {
+    var chosen = new ArrayList<GossipNeighbour>();
+    var counts = new HashMap<String, Integer>();
+    for (var each : candidates) {
+      if (isCloudNode(each) || counts.merge(each.info().site(), 1, Integer::sum) <= perSite) {
+        chosen.add(each);
+      }
     }
+    return chosen;
+  }
 
-    /**
-     * Selects one node in the local site and one cloud node, then one node in each other site, and
-     * then any nodes until the target count is reached.
-     */
-    private Collection<GossipNeighbour> chooseAcrossSites(
-            List<GossipNeighbour> candidates, boolean fromCloud) {
-        var chosen = new LinkedHashSet<GossipNeighbour>();
-        candidates.stream()
-                .filter(each -> !isCloudNode(each) && each.info().site().equals(site))
-                .findFirst()
-                .ifPresent(chosen::add);
-        if (!fromCloud) {
-            candidates.stream()
-                    .filter(GossipTargetSelector::isCloudNode)
-                    .findFirst()
-                    .ifPresent(chosen::add);
-        }
-        var sites = new HashSet<String>();
-        sites.add(site);
-        for (var each : candidates) {
-            if (chosen.size() < targets && sites.add(each.info().site())) {
-                chosen.add(each);
-            }
-        }
-        for (var each : candidates) {
-            if (chosen.size() < targets) {
-                chosen.add(each);
-            }
-        }
-        return chosen;
+  /**
+   * Selects one node in the local site and one cloud node, then one node in each other site, and
+   * then any nodes until the target count is reached.
+   */
+  private Collection<GossipNeighbour> chooseAcrossSites(
+      List<GossipNeighbour> candidates, boolean fromCloud) {
+    var chosen = new LinkedHashSet<GossipNeighbour>();
+    candidates.stream()
+        .filter(each -> !isCloudNode(each) && each.info().site().equals(site))
+        .findFirst()
+        .ifPresent(chosen::add);
+    if (!fromCloud) {
+      candidates.stream()
+          .filter(GossipTargetSelector::isCloudNode)
+          .findFirst()
+          .ifPresent(chosen::add);
     }
+    var sites = new HashSet<String>();
+    sites.add(site);
+    for (var each : candidates) {
+      if (chosen.size() < targets && sites.add(each.info().site())) {
+        chosen.add(each);
+      }
+    }
+    for (var each : candidates) {
+      if (chosen.size() < targets) {
+        chosen.add(each);
+      }
+    }
+    return chosen;
+  }
 
-    private static boolean isCloudNode(GossipNeighbour neighbour) {
-        return neighbour.info().isConnectorOrAuthority() || neighbour.replicatesAll();
-    }
+  private static boolean isCloudNode(GossipNeighbour neighbour) {
+    return neighbour.info().isConnectorOrAuthority() || neighbour.replicatesAll();
+  }
 }

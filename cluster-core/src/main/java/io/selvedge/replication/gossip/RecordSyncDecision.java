@@ -15,33 +15,27 @@ import org.jspecify.annotations.Nullable;
  * whether the neighbour needs this node's copy, and whether this node needs the neighbour's copy.
  */
 record RecordSyncDecision(boolean missingRemotely, boolean missingLocally) {
-    static RecordSyncDecision between(
-            RecordSlotEntries local, @Nullable List<ListedRecord> remote) {
-        if (remote == null) {
-            return new RecordSyncDecision(true, false);
-        }
-        var highest = highest(remote);
-        int ahead = local.version().compareTo(highest);
-        if (ahead != 0) {
-            return new RecordSyncDecision(ahead > 0, ahead < 0);
-        }
-        var localHashes =
-                local.entries().stream()
-                        .map(MessageSplitter::shortHash)
-                        .collect(Collectors.toSet());
-        var remoteHashes =
-                remote.stream()
-                        .filter(listed -> listed.version().equals(highest))
-                        .map(ListedRecord::hash)
-                        .collect(Collectors.toSet());
-        return new RecordSyncDecision(
-                !remoteHashes.containsAll(localHashes), !localHashes.containsAll(remoteHashes));
+  static RecordSyncDecision between(RecordSlotEntries local, @Nullable List<ListedRecord> remote) {
+    if (remote == null) {
+      return new RecordSyncDecision(true, false);
     }
+    var highest = highest(remote);
+    int ahead = local.version().compareTo(highest);
+    if (ahead != 0) {
+      return new RecordSyncDecision(ahead > 0, ahead < 0);
+    }
+    var localHashes =
+        local.entries().stream().map(MessageSplitter::shortHash).collect(Collectors.toSet());
+    var remoteHashes =
+        remote.stream()
+            .filter(listed -> listed.version().equals(highest))
+            .map(ListedRecord::hash)
+            .collect(Collectors.toSet());
+    return new RecordSyncDecision(
+        !remoteHashes.containsAll(localHashes), !localHashes.containsAll(remoteHashes));
+  }
 
-    static RecordVersion highest(List<ListedRecord> listed) {
-        return listed.stream()
-                .map(ListedRecord::version)
-                .max(Comparator.naturalOrder())
-                .orElseThrow();
-    }
+  static RecordVersion highest(List<ListedRecord> listed) {
+    return listed.stream().map(ListedRecord::version).max(Comparator.naturalOrder()).orElseThrow();
+  }
 }

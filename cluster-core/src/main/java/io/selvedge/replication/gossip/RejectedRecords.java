@@ -15,46 +15,46 @@ import java.util.Map;
  * signature was invalid.
  */
 final class RejectedRecords {
-    private final int max;
-    private final LinkedHashMap<Key, Rejection> rejected =
-            new LinkedHashMap<>(16, 0.75f, true) {
-                private static final long serialVersionUID = 1;
+  private final int max;
+  private final LinkedHashMap<Key, Rejection> rejected =
+      new LinkedHashMap<>(16, 0.75f, true) {
+        private static final long serialVersionUID = 1;
 
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<Key, Rejection> eldest) {
-                    return size() > max;
-                }
-            };
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Key, Rejection> eldest) {
+          return size() > max;
+        }
+      };
 
-    RejectedRecords(int max) {
-        this.max = max;
-    }
+  RejectedRecords(int max) {
+    this.max = max;
+  }
 
-    private record Key(Subject from, Bytes slotHash) {}
+  private record Key(Subject from, Bytes slotHash) {}
 
-    private record Rejection(RecordVersion version, RejectionReason reason) {}
+  private record Rejection(RecordVersion version, RejectionReason reason) {}
 
-    void add(Subject from, SignedRecord record, RejectionReason reason) {
-        rejected.put(new Key(from, record.slotHash()), new Rejection(record.version(), reason));
-    }
+  void add(Subject from, SignedRecord record, RejectionReason reason) {
+    rejected.put(new Key(from, record.slotHash()), new Rejection(record.version(), reason));
+  }
 
-    /**
-     * Returns whether this version of the record, or a higher version, was already received from
-     * the given neighbour and rejected.
-     */
-    boolean contains(Subject from, Bytes slotHash, RecordVersion version) {
-        var known = rejected.get(new Key(from, slotHash));
-        return known != null && version.compareTo(known.version()) <= 0;
-    }
+  /**
+   * Returns whether this version of the record, or a higher version, was already received from the
+   * given neighbour and rejected.
+   */
+  boolean contains(Subject from, Bytes slotHash, RecordVersion version) {
+    var known = rejected.get(new Key(from, slotHash));
+    return known != null && version.compareTo(known.version()) <= 0;
+  }
 
-    /**
-     * Forgets the records that were rejected for lack of space or as garbage, because either
-     * condition may have changed.
-     */
-    void clearRetryable() {
-        rejected.values()
-                .removeIf(each ->
-                        each.reason() == RejectionReason.FULL
-                                || each.reason() == RejectionReason.DELETED);
-    }
+  /**
+   * Forgets the records that were rejected for lack of space or as garbage, because either
+   * condition may have changed.
+   */
+  void clearRetryable() {
+    rejected
+        .values()
+        .removeIf(each ->
+            each.reason() == RejectionReason.FULL || each.reason() == RejectionReason.DELETED);
+  }
 }

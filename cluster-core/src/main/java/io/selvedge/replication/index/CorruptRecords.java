@@ -18,36 +18,36 @@ import java.util.function.Predicate;
  * record back.
  */
 final class CorruptRecords {
-    private final Map<Scope, TreeMap<Bytes, RecordVersion>> versions = new HashMap<>();
+  private final Map<Scope, TreeMap<Bytes, RecordVersion>> versions = new HashMap<>();
 
-    void add(Scope scope, IndexEntry lost) {
-        versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
-    }
+  void add(Scope scope, IndexEntry lost) {
+    versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
+  }
 
-    /**
-     * Returns a read-only view of the last known versions of a scope's corrupt records, by record
-     * identifier (slot hash).
-     */
-    Map<Bytes, RecordVersion> of(Scope scope) {
-        return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
-    }
+  /**
+   * Returns a read-only view of the last known versions of a scope's corrupt records, by record
+   * identifier (slot hash).
+   */
+  Map<Bytes, RecordVersion> of(Scope scope) {
+    return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
+  }
 
-    /**
-     * Returns whether a newer version of this record was stored before and was lost to corruption.
-     */
-    boolean supersedes(SignedRecord record) {
-        var lost = of(record.scope()).get(record.slotHash());
-        return lost != null && record.version().compareTo(lost) < 0;
-    }
+  /**
+   * Returns whether a newer version of this record was stored before and was lost to corruption.
+   */
+  boolean supersedes(SignedRecord record) {
+    var lost = of(record.scope()).get(record.slotHash());
+    return lost != null && record.version().compareTo(lost) < 0;
+  }
 
-    void markRepaired(Scope scope, Bytes slotHash) {
-        var lost = versions.get(scope);
-        if (lost != null && lost.remove(slotHash) != null && lost.isEmpty()) {
-            versions.remove(scope);
-        }
+  void markRepaired(Scope scope, Bytes slotHash) {
+    var lost = versions.get(scope);
+    if (lost != null && lost.remove(slotHash) != null && lost.isEmpty()) {
+      versions.remove(scope);
     }
+  }
 
-    void forget(Predicate<Scope> scopes) {
-        versions.keySet().removeIf(scopes);
-    }
+  void forget(Predicate<Scope> scopes) {
+    versions.keySet().removeIf(scopes);
+  }
 }

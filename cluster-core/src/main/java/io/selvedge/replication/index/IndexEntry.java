@@ -16,71 +16,69 @@ import java.nio.ByteBuffer;
  * @param size the {@link SignedRecord#size}
  */
 public record IndexEntry(
-        Bytes slotHash,
-        Bytes hash,
-        RecordPublicKey writer,
-        long epoch,
-        long sequence,
-        int type,
-        int size)
-        implements Comparable<IndexEntry> {
-    public static IndexEntry of(SignedRecord record) {
-        var header = record.header();
-        return new IndexEntry(
-                record.slotHash(),
-                record.hash(),
-                header.writer(),
-                header.version().epoch(),
-                header.version().sequence(),
-                header.type().number(),
-                record.size());
-    }
+    Bytes slotHash,
+    Bytes hash,
+    RecordPublicKey writer,
+    long epoch,
+    long sequence,
+    int type,
+    int size)
+    implements Comparable<IndexEntry> {
+  public static IndexEntry of(SignedRecord record) {
+    var header = record.header();
+    return new IndexEntry(
+        record.slotHash(),
+        record.hash(),
+        header.writer(),
+        header.version().epoch(),
+        header.version().sequence(),
+        header.type().number(),
+        record.size());
+  }
 
-    /**
-     * Returns this entry with the given instance of its writer key, so that entries share one key
-     * object.
-     */
-    @SuppressWarnings("ReferenceEquality") // the purpose is to replace an equal but distinct key
-    // object
-    IndexEntry withSharedKey(RecordPublicKey key) {
-        return key == writer
-                ? this
-                : new IndexEntry(slotHash, hash, key, epoch, sequence, type, size);
-    }
+  /**
+   * Returns this entry with the given instance of its writer key, so that entries share one key
+   * object.
+   */
+  @SuppressWarnings("ReferenceEquality") // the purpose is to replace an equal but distinct key
+  // object
+  IndexEntry withSharedKey(RecordPublicKey key) {
+    return key == writer ? this : new IndexEntry(slotHash, hash, key, epoch, sequence, type, size);
+  }
 
-    public RecordVersion version() {
-        return new RecordVersion(epoch, sequence);
-    }
+  public RecordVersion version() {
+    return new RecordVersion(epoch, sequence);
+  }
 
-    int compareVersion(IndexEntry other) {
-        int byEpoch = Long.compare(epoch, other.epoch);
-        return byEpoch != 0 ? byEpoch : Long.compare(sequence, other.sequence);
-    }
+  int compareVersion(IndexEntry other) {
+    int byEpoch = Long.compare(epoch, other.epoch);
+    return byEpoch != 0 ? byEpoch : Long.compare(sequence, other.sequence);
+  }
 
-    boolean matches(SignedRecord record) {
-        return hash.equals(record.hash());
-    }
+  boolean matches(SignedRecord record) {
+    return hash.equals(record.hash());
+  }
 
-    /**
-     * Returns the bytes that this entry contributes to a digest: its slot hash, version and record
-     * hash.
-     */
-    byte[] digestInput() {
-        var buffer = ByteBuffer.allocate(slotHash.size() + 16 + hash.size());
-        writeDigestInput(buffer);
-        return buffer.array();
-    }
+  /**
+   * Returns the bytes that this entry contributes to a digest: its slot hash, version and record
+   * hash.
+   */
+  byte[] digestInput() {
+    var buffer = ByteBuffer.allocate(slotHash.size() + 16 + hash.size());
+    writeDigestInput(buffer);
+    return buffer.array();
+  }
 
-    /** Appends the {@link #digestInput} to a buffer, without allocating memory. */
-    void writeDigestInput(ByteBuffer buffer) {
-        slotHash.writeTo(buffer);
-        hash.writeTo(buffer.putLong(epoch).putLong(sequence));
-    }
+  /** Appends the {@link #digestInput} to a buffer, without allocating memory. */
+  void writeDigestInput(ByteBuffer buffer) {
+    slotHash.writeTo(buffer);
+    hash.writeTo(buffer.putLong(epoch).putLong(sequence));
+  }
 
-    /** Orders entries by slot hash, and within a slot by descending record hash. */
-    @Override
-    public int compareTo(IndexEntry other) {
-        int bySlot = slotHash.compareTo(other.slotHash);
-        return bySlot != 0 ? bySlot : other.hash.compareTo(hash);
-    }
+  /** Orders entries by slot hash, and within a slot by descending record hash. */
+  @Override
+  public int compareTo(IndexEntry other) {
+    int bySlot = slotHash.compareTo(other.slotHash);
+    return bySlot != 0 ? bySlot : other.hash.compareTo(hash);
+  }
 }

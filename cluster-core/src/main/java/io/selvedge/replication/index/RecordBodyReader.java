@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /** Reads the bodies of records that have been evicted from the heap to storage. */
 @FunctionalInterface
 public interface RecordBodyReader {
-    /**
-     * Returns the record with the given {@link SignedRecord#hash}, or null if it cannot be read
-     * from storage. Callers treat an unreadable record as lost and fetch it again from a neighbour.
-     */
-    @Nullable SignedRecord read(Bytes hash);
+  /**
+   * Returns the record with the given {@link SignedRecord#hash}, or null if it cannot be read from
+   * storage. Callers treat an unreadable record as lost and fetch it again from a neighbour.
+   */
+  @Nullable SignedRecord read(Bytes hash);
 }

@@ -15,63 +15,62 @@ import org.jspecify.annotations.Nullable;
  * highest hashes makes the result independent of the order of arrival.
  */
 public record RecordSlotEntries(List<IndexEntry> entries) {
-    public RecordSlotEntries {
-        entries = List.copyOf(entries);
-    }
+  public RecordSlotEntries {
+    entries = List.copyOf(entries);
+  }
 
-    public static RecordSlotEntries of(IndexEntry entry) {
-        return new RecordSlotEntries(List.of(entry));
-    }
+  public static RecordSlotEntries of(IndexEntry entry) {
+    return new RecordSlotEntries(List.of(entry));
+  }
 
-    public IndexEntry highest() {
-        return entries.getFirst();
-    }
+  public IndexEntry highest() {
+    return entries.getFirst();
+  }
 
-    public Bytes slotHash() {
-        return highest().slotHash();
-    }
+  public Bytes slotHash() {
+    return highest().slotHash();
+  }
 
-    public RecordVersion version() {
-        return highest().version();
-    }
+  public RecordVersion version() {
+    return highest().version();
+  }
 
-    public boolean isEquivocation() {
-        return entries.size() > 1;
-    }
+  public boolean isEquivocation() {
+    return entries.size() > 1;
+  }
 
-    /** Returns the total size of the slot's records in bytes. */
-    public int bytes() {
-        return entries.stream().mapToInt(IndexEntry::size).sum();
-    }
+  /** Returns the total size of the slot's records in bytes. */
+  public int bytes() {
+    return entries.stream().mapToInt(IndexEntry::size).sum();
+  }
 
-    /**
-     * Returns the result that merging another version of this record would have, without changing
-     * anything.
-     */
-    MergeResult previewMerge(IndexEntry entry) {
-        int newer = entry.compareVersion(highest());
-        if (newer != 0) {
-            return newer > 0 ? MergeResult.ACCEPTED : MergeResult.SUPERSEDED;
-        }
-        if (entries.stream().anyMatch(stored -> stored.hash().equals(entry.hash()))) {
-            return MergeResult.ALREADY_KNOWN;
-        }
-        boolean superseded =
-                isEquivocation() && entry.hash().compareTo(entries.getLast().hash()) < 0;
-        return superseded ? MergeResult.SUPERSEDED : MergeResult.EQUIVOCATION;
+  /**
+   * Returns the result that merging another version of this record would have, without changing
+   * anything.
+   */
+  MergeResult previewMerge(IndexEntry entry) {
+    int newer = entry.compareVersion(highest());
+    if (newer != 0) {
+      return newer > 0 ? MergeResult.ACCEPTED : MergeResult.SUPERSEDED;
     }
+    if (entries.stream().anyMatch(stored -> stored.hash().equals(entry.hash()))) {
+      return MergeResult.ALREADY_KNOWN;
+    }
+    boolean superseded = isEquivocation() && entry.hash().compareTo(entries.getLast().hash()) < 0;
+    return superseded ? MergeResult.SUPERSEDED : MergeResult.EQUIVOCATION;
+  }
 
-    /**
-     * Adds a conflicting record with the same version and retains the two entries with the highest
-     * hashes.
-     */
-    RecordSlotEntries with(IndexEntry entry) {
-        return new RecordSlotEntries(
-                Stream.concat(entries.stream(), Stream.of(entry)).sorted().limit(2).toList());
-    }
+  /**
+   * Adds a conflicting record with the same version and retains the two entries with the highest
+   * hashes.
+   */
+  RecordSlotEntries with(IndexEntry entry) {
+    return new RecordSlotEntries(
+        Stream.concat(entries.stream(), Stream.of(entry)).sorted().limit(2).toList());
+  }
 
-    @Nullable RecordSlotEntries without(IndexEntry entry) {
-        var rest = entries.stream().filter(stored -> !stored.hash().equals(entry.hash())).toList();
-        return rest.isEmpty() ? null : new RecordSlotEntries(rest);
-    }
+  @Nullable RecordSlotEntries without(IndexEntry entry) {
+    var rest = entries.stream().filter(stored -> !stored.hash().equals(entry.hash())).toList();
+    return rest.isEmpty() ? null : new RecordSlotEntries(rest);
+  }
 }

@@ -15,80 +15,80 @@ import org.jspecify.annotations.Nullable;
 
 /** The indexes of all non-empty scopes, accessible by scope and by scope hash. */
 final class ScopeIndexes {
-    private static final Comparator<ScopeIndex> BY_HASH =
-            (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
+  private static final Comparator<ScopeIndex> BY_HASH =
+      (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
 
-    private final Map<Scope, ScopeIndex> byScope = new HashMap<>();
-    private final List<ScopeIndex> byHash = new ArrayList<>();
+  private final Map<Scope, ScopeIndex> byScope = new HashMap<>();
+  private final List<ScopeIndex> byHash = new ArrayList<>();
 
-    /** Returns a read-only view of all indexes, ordered by scope hash. */
-    List<ScopeIndex> all() {
-        return Collections.unmodifiableList(byHash);
+  /** Returns a read-only view of all indexes, ordered by scope hash. */
+  List<ScopeIndex> all() {
+    return Collections.unmodifiableList(byHash);
+  }
+
+  /** Returns the indexes whose scope hashes are in the range, ordered by hash. */
+  List<ScopeIndex> within(HashBuckets.Range range) {
+    int from = range.after() == null ? 0 : indexAfter(range.after());
+    int to = range.upTo() == null ? byHash.size() : indexAfter(range.upTo());
+    return all().subList(from, Math.max(from, to));
+  }
+
+  SortedSet<Scope> scopes() {
+    return new TreeSet<>(byScope.keySet());
+  }
+
+  @Nullable ScopeIndex get(Scope scope) {
+    return byScope.get(scope);
+  }
+
+  /** Returns the index of the scope with this hash, or null if there is none. */
+  @Nullable ScopeIndex get(long hash) {
+    int last = indexAfter(hash) - 1;
+    return last >= 0 && byHash.get(last).hash() == hash ? byHash.get(last) : null;
+  }
+
+  private int indexAfter(long hash) {
+    int low = 0;
+    int high = byHash.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (Long.compareUnsigned(byHash.get(middle).hash(), hash) <= 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
+    return low;
+  }
 
-    /** Returns the indexes whose scope hashes are in the range, ordered by hash. */
-    List<ScopeIndex> within(HashBuckets.Range range) {
-        int from = range.after() == null ? 0 : indexAfter(range.after());
-        int to = range.upTo() == null ? byHash.size() : indexAfter(range.upTo());
-        return all().subList(from, Math.max(from, to));
+  ScopeIndex getOrCreate(Scope scope) {
+    var known = byScope.get(scope);
+    if (known != null) {
+      return known;
     }
+    var index = new ScopeIndex(scope);
+    add(index);
+    return index;
+  }
 
-    SortedSet<Scope> scopes() {
-        return new TreeSet<>(byScope.keySet());
-    }
+  void remove(ScopeIndex empty) {
+    byScope.remove(empty.scope());
+    byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
+  }
 
-    @Nullable ScopeIndex get(Scope scope) {
-        return byScope.get(scope);
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ScopeIndexes that && byScope.equals(that.byScope);
+  }
 
-    /** Returns the index of the scope with this hash, or null if there is none. */
-    @Nullable ScopeIndex get(long hash) {
-        int last = indexAfter(hash) - 1;
-        return last >= 0 && byHash.get(last).hash() == hash ? byHash.get(last) : null;
-    }
+  @Override
+  public int hashCode() {
+    return byScope.hashCode();
+  }
 
-    private int indexAfter(long hash) {
-        int low = 0;
-        int high = byHash.size();
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (Long.compareUnsigned(byHash.get(middle).hash(), hash) <= 0) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
-    }
-
-    ScopeIndex getOrCreate(Scope scope) {
-        var known = byScope.get(scope);
-        if (known != null) {
-            return known;
-        }
-        var index = new ScopeIndex(scope);
-        add(index);
-        return index;
-    }
-
-    void remove(ScopeIndex empty) {
-        byScope.remove(empty.scope());
-        byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof ScopeIndexes that && byScope.equals(that.byScope);
-    }
-
-    @Override
-    public int hashCode() {
-        return byScope.hashCode();
-    }
-
-    private void add(ScopeIndex index) {
-        byScope.put(index.scope(), index);
-        int at = Collections.binarySearch(byHash, index, BY_HASH);
-        byHash.add(at < 0 ? -at - 1 : at, index);
-    }
+  private void add(ScopeIndex index) {
+    byScope.put(index.scope(), index);
+    int at = Collections.binarySearch(byHash, index, BY_HASH);
+    byHash.add(at < 0 ? -at - 1 : at, index);
+  }
 }

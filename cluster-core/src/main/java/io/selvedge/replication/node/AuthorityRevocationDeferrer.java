@@ -22,66 +22,66 @@ import java.util.stream.Stream;
  * does not stay valid if there is no new authority.
  */
 final class AuthorityRevocationDeferrer {
-    /**
-     * The maximum deferral in ticks. Only ticks with reachable peers are counted, and peers
-     * normally deliver all records within seconds.
-     */
-    static final int TIMEOUT_TICKS = 1_200;
+  /**
+   * The maximum deferral in ticks. Only ticks with reachable peers are counted, and peers normally
+   * deliver all records within seconds.
+   */
+  static final int TIMEOUT_TICKS = 1_200;
 
-    private final Subject self;
-    private final RecordPublicKey root;
-    private int ticksLeft = TIMEOUT_TICKS;
-    private boolean deferring;
-    private boolean evaluated;
+  private final Subject self;
+  private final RecordPublicKey root;
+  private int ticksLeft = TIMEOUT_TICKS;
+  private boolean deferring;
+  private boolean evaluated;
 
-    AuthorityRevocationDeferrer(Subject self, RecordPublicKey root) {
-        this.self = self;
-        this.root = root;
+  AuthorityRevocationDeferrer(Subject self, RecordPublicKey root) {
+    this.self = self;
+    this.root = root;
+  }
+
+  /**
+   * Returns whether a record is a revocation that must be deferred.
+   *
+   * @param view the current view of the stored records
+   * @param reachable the currently reachable nodes
+   */
+  boolean shouldDefer(SignedRecord record, View view, Collection<Subject> reachable) {
+    if (ticksLeft == 0
+        || !record.type().equals(RecordType.REVOCATION)
+        || !record.writer().equals(root)) {
+      return false;
     }
-
-    /**
-     * Returns whether a record is a revocation that must be deferred.
-     *
-     * @param view the current view of the stored records
-     * @param reachable the currently reachable nodes
-     */
-    boolean shouldDefer(SignedRecord record, View view, Collection<Subject> reachable) {
-        if (ticksLeft == 0
-                || !record.type().equals(RecordType.REVOCATION)
-                || !record.writer().equals(root)) {
-            return false;
-        }
-        if (deferring && evaluated) {
-            return true; // evaluate only once per tick, because the record may arrive often
-        }
-        evaluated = true;
-        deferring = wouldIsolate(record, view, reachable);
-        if (!deferring) {
-            ticksLeft = TIMEOUT_TICKS;
-        }
-        return deferring;
+    if (deferring && evaluated) {
+      return true; // evaluate only once per tick, because the record may arrive often
     }
-
-    /**
-     * Advances the timeout by one tick. Returns true when the timeout expires, so that the caller
-     * can fetch the revocation again.
-     */
-    boolean tick(boolean hasPeers) {
-        evaluated = false;
-        if (!deferring || !hasPeers || ticksLeft == 0) {
-            return false;
-        }
-        ticksLeft--;
-        return ticksLeft == 0;
+    evaluated = true;
+    deferring = wouldIsolate(record, view, reachable);
+    if (!deferring) {
+      ticksLeft = TIMEOUT_TICKS;
     }
+    return deferring;
+  }
 
-    private boolean wouldIsolate(SignedRecord record, View view, Collection<Subject> reachable) {
-        var after = view.with(record);
-        if (after.trust().sameAuthorities(view.trust())) {
-            return false;
-        }
-        return (view.settings() != null && after.settings() == null)
-                || Stream.concat(Stream.of(self), reachable.stream())
-                        .anyMatch(node -> view.grant(node) != null && after.grant(node) == null);
+  /**
+   * Advances the timeout by one tick. Returns true when the timeout expires, so that the caller can
+   * fetch the revocation again.
+   */
+  boolean tick(boolean hasPeers) {
+    evaluated = false;
+    if (!deferring || !hasPeers || ticksLeft == 0) {
+      return false;
     }
+    ticksLeft--;
+    return ticksLeft == 0;
+  }
+
+  private boolean wouldIsolate(SignedRecord record, View view, Collection<Subject> reachable) {
+    var after = view.with(record);
+    if (after.trust().sameAuthorities(view.trust())) {
+      return false;
+    }
+    return (view.settings() != null && after.settings() == null)
+        || Stream.concat(Stream.of(self), reachable.stream())
+            .anyMatch(node -> view.grant(node) != null && after.grant(node) == null);
+  }
 }

@@ -29,161 +29,155 @@ import org.jspecify.annotations.Nullable;
  * rejected before the expensive signature check.
  */
 final class DatagramAuthenticator {
-    private static final int VERIFIED_CACHE_SIZE = 1_024;
+  private static final int VERIFIED_CACHE_SIZE = 1_024;
 
-    /**
-     * The size limit for caching a verified datagram, in bytes. Larger datagrams contain record
-     * updates and are rarely received twice, so caching them would not help.
-     */
-    private static final int MAX_CACHED_BYTES = 512;
+  /**
+   * The size limit for caching a verified datagram, in bytes. Larger datagrams contain record
+   * updates and are rarely received twice, so caching them would not help.
+   */
+  private static final int MAX_CACHED_BYTES = 512;
 
-    /**
-     * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a
-     * rate limit.
-     */
-    private static final int PENALTY_DATAGRAMS = 5;
+  /**
+   * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a
+   * rate limit.
+   */
+  private static final int PENALTY_DATAGRAMS = 5;
 
-    /** A verifier that accepts everything, used for datagrams that were already verified. */
-    private static final SignatureVerifier SKIP_VERIFICATION = (_, _, _) -> true;
+  /** A verifier that accepts everything, used for datagrams that were already verified. */
+  private static final SignatureVerifier SKIP_VERIFICATION = (_, _, _) -> true;
 
-    /**
-     * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams,
-     * and verifying a signature takes about 1 ms on an edge.
-     */
-    private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
+  /**
+   * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams,
+   * and verifying a signature takes about 1 ms on an edge.
+   */
+  private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
 
-    private final SignatureVerifier verifier;
-    private final KeyedLimiter<Subject> byteRates;
+  private final SignatureVerifier verifier;
+  private final KeyedLimiter<Subject> byteRates;
 
-    /** Limits the datagrams of nodes that must throttle their traffic to this node. */
-    private final KeyedLimiter<Subject> datagramRates =
-            new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
+  /** Limits the datagrams of nodes that must throttle their traffic to this node. */
+  private final KeyedLimiter<Subject> datagramRates =
+      new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
 
-    private final Subject self;
+  private final Subject self;
 
-    DatagramAuthenticator(Subject self, SignatureVerifier verifier, GossipSettings settings) {
-        this.self = self;
-        this.verifier = verifier;
-        this.byteRates = new KeyedLimiter<>(settings.receiveRate());
+  DatagramAuthenticator(Subject self, SignatureVerifier verifier, GossipSettings settings) {
+    this.self = self;
+    this.verifier = verifier;
+    this.byteRates = new KeyedLimiter<>(settings.receiveRate());
+  }
+
+  sealed interface Result {}
+
+  /** An authenticated message and the node that sent it. */
+  record Authenticated(Subject from, GossipMessage message) implements Result {}
+
+  record Rejected(RejectionReason cause, String detail) implements Result {}
+
+  Result admit(View view, IpAddress address, Bytes bytes, Instant now) {
+    var from = view.nodeAt(address);
+    var grant = view.nodeGrant(from);
+    if (from == null || grant == null) {
+      return new Rejected(
+          RejectionReason.NOT_A_NODE, "the source address does not belong to a trusted node");
     }
-
-    sealed interface Result {}
-
-    /** An authenticated message and the node that sent it. */
-    record Authenticated(Subject from, GossipMessage message) implements Result {}
-
-    record Rejected(RejectionReason cause, String detail) implements Result {}
-
-    Result admit(View view, IpAddress address, Bytes bytes, Instant now) {
-        var from = view.nodeAt(address);
-        var grant = view.nodeGrant(from);
-        if (from == null || grant == null) {
-            return new Rejected(
-                    RejectionReason.NOT_A_NODE,
-                    "the source address does not belong to a trusted node");
-        }
-        try {
-            var datagram = SignedDatagram.parse(bytes);
-            if (!grant.recordKey().equals(datagram.sender())) {
-                return new Rejected(
-                        RejectionReason.WRONG_KEY,
-                        "the signing key does not match the sender's grant");
-            }
-            boolean rateLimited =
-                    isConnectorOrAuthority(view, self)
-                            && GossipRateLimitTier.of(grant).isRateLimited();
-            if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
-                    || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
-                return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
-            }
-            return verify(from, datagram, bytes);
-        } catch (MalformedRecordException malformed) {
-            return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
-        }
+    try {
+      var datagram = SignedDatagram.parse(bytes);
+      if (!grant.recordKey().equals(datagram.sender())) {
+        return new Rejected(
+            RejectionReason.WRONG_KEY, "the signing key does not match the sender's grant");
+      }
+      boolean rateLimited =
+          isConnectorOrAuthority(view, self) && GossipRateLimitTier.of(grant).isRateLimited();
+      if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
+          || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
+        return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
+      }
+      return verify(from, datagram, bytes);
+    } catch (MalformedRecordException malformed) {
+      return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
     }
+  }
 
-    /**
-     * Authenticates a datagram from a remote connector. The caller must limit the sender's rate.
-     */
-    Result admitRemote(Subject from, RecordPublicKey key, Bytes bytes) {
-        try {
-            var datagram = SignedDatagram.parse(bytes);
-            return key.equals(datagram.sender())
-                    ? verify(from, datagram, bytes)
-                    : new Rejected(
-                            RejectionReason.WRONG_KEY,
-                            "the signing key does not match the profile of the sender's cluster");
-        } catch (MalformedRecordException malformed) {
-            return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
-        }
+  /** Authenticates a datagram from a remote connector. The caller must limit the sender's rate. */
+  Result admitRemote(Subject from, RecordPublicKey key, Bytes bytes) {
+    try {
+      var datagram = SignedDatagram.parse(bytes);
+      return key.equals(datagram.sender())
+          ? verify(from, datagram, bytes)
+          : new Rejected(
+              RejectionReason.WRONG_KEY,
+              "the signing key does not match the profile of the sender's cluster");
+    } catch (MalformedRecordException malformed) {
+      return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
     }
+  }
 
-    private Result verify(Subject from, SignedDatagram datagram, Bytes bytes)
-            throws MalformedRecordException {
-        var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
-        if (message == null) {
-            return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
-        }
-        if (bytes.size() <= MAX_CACHED_BYTES) {
-            verified.put(bytes, true);
-        }
-        return new Authenticated(from, message);
+  private Result verify(Subject from, SignedDatagram datagram, Bytes bytes)
+      throws MalformedRecordException {
+    var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
+    if (message == null) {
+      return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
     }
+    if (bytes.size() <= MAX_CACHED_BYTES) {
+      verified.put(bytes, true);
+    }
+    return new Authenticated(from, message);
+  }
 
-    /**
-     * Reduces the datagram allowance of a node whose authenticated message exceeded a rate limit.
-     * There is no penalty if the node only forwarded the records of other writers.
-     */
-    void penalize(
-            View view, Subject node, GossipMessage message, Predicate<SignedRecord> wasRejected) {
-        List<Bytes> pushed =
-                message instanceof GossipMessage.Push(var records) ? records : List.of();
-        if (isConnectorOrAuthority(view, node)
-                ? writesTooFast(view, node, pushed, wasRejected)
-                : !onlyForwards(view, node, pushed)) {
-            datagramRates.penalize(node, PENALTY_DATAGRAMS);
-        }
+  /**
+   * Reduces the datagram allowance of a node whose authenticated message exceeded a rate limit.
+   * There is no penalty if the node only forwarded the records of other writers.
+   */
+  void penalize(
+      View view, Subject node, GossipMessage message, Predicate<SignedRecord> wasRejected) {
+    List<Bytes> pushed = message instanceof GossipMessage.Push(var records) ? records : List.of();
+    if (isConnectorOrAuthority(view, node)
+        ? writesTooFast(view, node, pushed, wasRejected)
+        : !onlyForwards(view, node, pushed)) {
+      datagramRates.penalize(node, PENALTY_DATAGRAMS);
     }
+  }
 
-    /**
-     * Returns whether a cloud node pushed records that it wrote itself and that were rejected. A
-     * cloud node is penalized only in this case. Its other traffic can exceed limits legitimately,
-     * because it compares many records and forwards records from writers that this node does not
-     * know yet.
-     */
-    private static boolean writesTooFast(
-            View view, Subject sender, List<Bytes> pushed, Predicate<SignedRecord> wasRejected) {
-        var ownRejected = wasRejected.and(record -> sender.equals(writer(view, record)));
-        return pushed.stream().anyMatch(each -> matches(each, ownRejected));
-    }
+  /**
+   * Returns whether a cloud node pushed records that it wrote itself and that were rejected. A
+   * cloud node is penalized only in this case. Its other traffic can exceed limits legitimately,
+   * because it compares many records and forwards records from writers that this node does not know
+   * yet.
+   */
+  private static boolean writesTooFast(
+      View view, Subject sender, List<Bytes> pushed, Predicate<SignedRecord> wasRejected) {
+    var ownRejected = wasRejected.and(record -> sender.equals(writer(view, record)));
+    return pushed.stream().anyMatch(each -> matches(each, ownRejected));
+  }
 
-    /**
-     * Returns whether all pushed records were written by other known nodes. A node that only
-     * forwards records is not responsible for their writers' rates.
-     */
-    private static boolean onlyForwards(View view, Subject node, List<Bytes> pushed) {
-        Predicate<SignedRecord> ofAnother =
-                record -> {
-                    var writer = writer(view, record);
-                    return writer != null && !writer.equals(node);
-                };
-        return !pushed.isEmpty() && pushed.stream().allMatch(each -> matches(each, ofAnother));
-    }
+  /**
+   * Returns whether all pushed records were written by other known nodes. A node that only forwards
+   * records is not responsible for their writers' rates.
+   */
+  private static boolean onlyForwards(View view, Subject node, List<Bytes> pushed) {
+    Predicate<SignedRecord> ofAnother =
+        record -> {
+          var writer = writer(view, record);
+          return writer != null && !writer.equals(node);
+        };
+    return !pushed.isEmpty() && pushed.stream().allMatch(each -> matches(each, ofAnother));
+  }
 
-    private static @Nullable Subject writer(View view, SignedRecord record) {
-        return view.writerOf(record.writer());
-    }
+  private static @Nullable Subject writer(View view, SignedRecord record) {
+    return view.writerOf(record.writer());
+  }
 
-    private static boolean matches(Bytes record, Predicate<SignedRecord> predicate) {
-        try {
-            return predicate.test(SignedRecord.parse(record));
-        } catch (MalformedRecordException malformed) {
-            return false;
-        }
+  private static boolean matches(Bytes record, Predicate<SignedRecord> predicate) {
+    try {
+      return predicate.test(SignedRecord.parse(record));
+    } catch (MalformedRecordException malformed) {
+      return false;
     }
+  }
 
-    private static boolean isConnectorOrAuthority(View view, Subject node) {
-        var grant = view.nodeGrant(node);
-        return grant != null && grant.isConnectorOrAuthority();
-    }
+  private static boolean isConnectorOrAuthority(View view, Subject node) {
+    var grant = view.nodeGrant(node);
+    return grant != null && grant.isConnectorOrAuthority();
+  }
 }

@@ -37,135 +37,131 @@ import org.jspecify.annotations.Nullable;
  * Another cluster therefore cannot enlarge the view by describing further edges. Not thread-safe.
  */
 final class ExportedEdgeLoader {
-    /**
-     * The rate at which one cluster may introduce keys. The IKE daemon retains every public key
-     * that it has ever loaded, even after the connection has been unloaded.
-     */
-    private static final TokenBucketRate NEW_KEYS =
-            new TokenBucketRate(1, 60, 2 * RemoteEdgeRecordReader.MAX_EDGES);
+  /**
+   * The rate at which one cluster may introduce keys. The IKE daemon retains every public key that
+   * it has ever loaded, even after the connection has been unloaded.
+   */
+  private static final TokenBucketRate NEW_KEYS =
+      new TokenBucketRate(1, 60, 2 * RemoteEdgeRecordReader.MAX_EDGES);
 
-    private final Subject self;
-    private final Set<RecordSlot> changed = new TreeSet<>();
-    private final SortedMap<RecordSlot, DecodedRecord> loaded = new TreeMap<>();
-    private final Map<String, TokenBucket> newKeys = new HashMap<>();
+  private final Subject self;
+  private final Set<RecordSlot> changed = new TreeSet<>();
+  private final SortedMap<RecordSlot, DecodedRecord> loaded = new TreeMap<>();
+  private final Map<String, TokenBucket> newKeys = new HashMap<>();
 
-    /** The key that was last accepted for each edge, by the subject of its records. */
-    private final Map<Subject, IkeKey> keys = new HashMap<>();
+  /** The key that was last accepted for each edge, by the subject of its records. */
+  private final Map<Subject, IkeKey> keys = new HashMap<>();
 
-    /** The slots whose keys have exceeded the rate, by cluster. */
-    private final Map<String, Set<RecordSlot>> deferred = new HashMap<>();
+  /** The slots whose keys have exceeded the rate, by cluster. */
+  private final Map<String, Set<RecordSlot>> deferred = new HashMap<>();
 
-    private Set<RecordSlot> wanted = Set.of();
-    private ClusterSetView clusterSet = ClusterSetView.NONE;
-    private @Nullable String edge;
+  private Set<RecordSlot> wanted = Set.of();
+  private ClusterSetView clusterSet = ClusterSetView.NONE;
+  private @Nullable String edge;
 
-    ExportedEdgeLoader(Subject self) {
-        this.self = self;
+  ExportedEdgeLoader(Subject self) {
+    this.self = self;
+  }
+
+  /** Notes a stored or deleted record. */
+  void markChanged(SignedRecord record) {
+    if (wanted.contains(record.slot())) {
+      changed.add(record.slot());
     }
+  }
 
-    /** Notes a stored or deleted record. */
-    void markChanged(SignedRecord record) {
-        if (wanted.contains(record.slot())) {
-            changed.add(record.slot());
-        }
+  /** Returns the view with the current records, or the same view if they have not changed. */
+  @SuppressWarnings("ReferenceEquality") // a cluster set is replaced whenever it changes
+  View update(View view, IndexedRecordSet stored, Instant now) {
+    var grant = view.nodeGrant(self);
+    var name = grant != null && grant.isEdge() ? grant.name() : null;
+    if (view.clusterSet() != clusterSet || !Objects.equals(name, edge)) {
+      clusterSet = view.clusterSet();
+      edge = name;
+      changed.addAll(wanted);
+      wanted = name == null || !clusterSet.isMember() ? Set.of() : slots(name);
+      changed.addAll(wanted);
+      keys.keySet().retainAll(wanted.stream().map(RecordSlot::subject).collect(Collectors.toSet()));
+      newKeys.keySet().retainAll(clusterSet.clusters().keySet());
+      deferred.clear();
     }
+    deferred.forEach((cluster, slots) -> {
+      if (budget(cluster, now).millisUntil(1, now) == 0) {
+        changed.addAll(slots);
+        slots.clear();
+      }
+    });
+    if (changed.isEmpty()) {
+      return view;
+    }
+    var scopes = new HashMap<Scope, List<DecodedRecord>>();
+    for (var slot : changed) {
+      var record = wanted.contains(slot) ? read(stored, slot) : null;
+      if (record != null
+          && record.payload() instanceof ExportedEdge described
+          && !acceptsKey(slot, described.ikeKey(), now)) {
+        // Omitting the record would let the copy of a stopped connector restore an old key.
+        record = new DecodedRecord(record.header(), described.withdrawn());
+      }
+      if (!Objects.equals(
+          record, record == null ? loaded.remove(slot) : loaded.put(slot, record))) {
+        scopes.put(slot.scope(), new ArrayList<>());
+      }
+    }
+    changed.clear();
+    loaded.forEach((slot, record) -> {
+      var records = scopes.get(slot.scope());
+      if (records != null) {
+        records.add(record);
+      }
+    });
+    return scopes.isEmpty() ? view : view.update(scopes);
+  }
 
-    /** Returns the view with the current records, or the same view if they have not changed. */
-    @SuppressWarnings("ReferenceEquality") // a cluster set is replaced whenever it changes
-    View update(View view, IndexedRecordSet stored, Instant now) {
-        var grant = view.nodeGrant(self);
-        var name = grant != null && grant.isEdge() ? grant.name() : null;
-        if (view.clusterSet() != clusterSet || !Objects.equals(name, edge)) {
-            clusterSet = view.clusterSet();
-            edge = name;
-            changed.addAll(wanted);
-            wanted = name == null || !clusterSet.isMember() ? Set.of() : slots(name);
-            changed.addAll(wanted);
-            keys.keySet()
-                    .retainAll(
-                            wanted.stream().map(RecordSlot::subject).collect(Collectors.toSet()));
-            newKeys.keySet().retainAll(clusterSet.clusters().keySet());
-            deferred.clear();
-        }
-        deferred.forEach((cluster, slots) -> {
-            if (budget(cluster, now).millisUntil(1, now) == 0) {
-                changed.addAll(slots);
-                slots.clear();
-            }
-        });
-        if (changed.isEmpty()) {
-            return view;
-        }
-        var scopes = new HashMap<Scope, List<DecodedRecord>>();
-        for (var slot : changed) {
-            var record = wanted.contains(slot) ? read(stored, slot) : null;
-            if (record != null
-                    && record.payload() instanceof ExportedEdge described
-                    && !acceptsKey(slot, described.ikeKey(), now)) {
-                // Omitting the record would let the copy of a stopped connector restore an old key.
-                record = new DecodedRecord(record.header(), described.withdrawn());
-            }
-            if (!Objects.equals(
-                    record, record == null ? loaded.remove(slot) : loaded.put(slot, record))) {
-                scopes.put(slot.scope(), new ArrayList<>());
-            }
-        }
-        changed.clear();
-        loaded.forEach((slot, record) -> {
-            var records = scopes.get(slot.scope());
-            if (records != null) {
-                records.add(record);
-            }
-        });
-        return scopes.isEmpty() ? view : view.update(scopes);
+  /** Returns whether a key may be used now. Otherwise its slot is read again later. */
+  private boolean acceptsKey(RecordSlot slot, @Nullable IkeKey key, Instant now) {
+    var before = loaded.get(slot);
+    if (key == null
+        || key.equals(keys.get(slot.subject()))
+        || (before != null
+            && before.payload() instanceof ExportedEdge known
+            && key.equals(known.ikeKey()))) {
+      return true;
     }
+    var cluster = slot.subject().cluster();
+    if (!budget(cluster, now).tryTakeWhole(now)) {
+      deferred.computeIfAbsent(cluster, _ -> new HashSet<>()).add(slot);
+      return false;
+    }
+    keys.put(slot.subject(), key);
+    return true;
+  }
 
-    /** Returns whether a key may be used now. Otherwise its slot is read again later. */
-    private boolean acceptsKey(RecordSlot slot, @Nullable IkeKey key, Instant now) {
-        var before = loaded.get(slot);
-        if (key == null
-                || key.equals(keys.get(slot.subject()))
-                || (before != null
-                        && before.payload() instanceof ExportedEdge known
-                        && key.equals(known.ikeKey()))) {
-            return true;
-        }
-        var cluster = slot.subject().cluster();
-        if (!budget(cluster, now).tryTakeWhole(now)) {
-            deferred.computeIfAbsent(cluster, _ -> new HashSet<>()).add(slot);
-            return false;
-        }
-        keys.put(slot.subject(), key);
-        return true;
-    }
+  private TokenBucket budget(String cluster, Instant now) {
+    return newKeys.computeIfAbsent(cluster, _ -> new TokenBucket(NEW_KEYS, now));
+  }
 
-    private TokenBucket budget(String cluster, Instant now) {
-        return newKeys.computeIfAbsent(cluster, _ -> new TokenBucket(NEW_KEYS, now));
-    }
+  /** Returns the valid record in a slot. Two records with the same version are both skipped. */
+  private @Nullable DecodedRecord read(IndexedRecordSet stored, RecordSlot slot) {
+    var records = stored.records(slot);
+    var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
+    return record != null && ExportLimitCheck.violation(record, clusterSet) == null ? record : null;
+  }
 
-    /** Returns the valid record in a slot. Two records with the same version are both skipped. */
-    private @Nullable DecodedRecord read(IndexedRecordSet stored, RecordSlot slot) {
-        var records = stored.records(slot);
-        var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
-        return record != null && ExportLimitCheck.violation(record, clusterSet) == null
-                ? record
-                : null;
+  private Set<RecordSlot> slots(String name) {
+    var slots = new HashSet<RecordSlot>();
+    for (var remote : RemoteEdgeRecordReader.of(clusterSet, name)) {
+      var cluster = Objects.requireNonNull(clusterSet.clusters().get(remote.cluster()));
+      var subject = ExportedEdge.subject(cluster.name(), remote.uid());
+      for (var connector : cluster.connectors()) {
+        slots.add(
+            new RecordSlot(
+                new Scope.OfExports(cluster.name()),
+                RecordType.EXPORTED_EDGE,
+                subject,
+                connector.recordKey()));
+      }
     }
-
-    private Set<RecordSlot> slots(String name) {
-        var slots = new HashSet<RecordSlot>();
-        for (var remote : RemoteEdgeRecordReader.of(clusterSet, name)) {
-            var cluster = Objects.requireNonNull(clusterSet.clusters().get(remote.cluster()));
-            var subject = ExportedEdge.subject(cluster.name(), remote.uid());
-            for (var connector : cluster.connectors()) {
-                slots.add(
-                        new RecordSlot(
-                                new Scope.OfExports(cluster.name()),
-                                RecordType.EXPORTED_EDGE,
-                                subject,
-                                connector.recordKey()));
-            }
-        }
-        return slots;
-    }
+    return slots;
+  }
 }

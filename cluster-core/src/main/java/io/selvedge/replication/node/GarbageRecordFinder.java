@@ -15,55 +15,52 @@ import java.util.List;
  * the scopes that changed and the records of revoked writers where possible.
  */
 final class GarbageRecordFinder {
-    private GarbageRecordFinder() {}
+  private GarbageRecordFinder() {}
 
-    /** Returns all stored records that are garbage according to the view. */
-    static List<SignedRecord> all(IndexedRecordSet stored, View view) {
-        var garbage =
-                inScopes(stored.scopes().stream().filter(Scope::isInView).toList(), stored, view);
-        // Service records are numerous and become garbage only when their writer is revoked, so
-        // read only the records of revoked writers.
-        for (var usage : stored.usages()) {
-            if (view.isRevoked(usage.writer())) {
-                stored.recordsOf(usage.writer()).stream()
-                        .filter(record -> record.scope().isServiceShard() && view.isGarbage(record))
-                        .forEach(garbage::add);
-            }
-        }
-        return garbage;
+  /** Returns all stored records that are garbage according to the view. */
+  static List<SignedRecord> all(IndexedRecordSet stored, View view) {
+    var garbage = inScopes(stored.scopes().stream().filter(Scope::isInView).toList(), stored, view);
+    // Service records are numerous and become garbage only when their writer is revoked, so
+    // read only the records of revoked writers.
+    for (var usage : stored.usages()) {
+      if (view.isRevoked(usage.writer())) {
+        stored.recordsOf(usage.writer()).stream()
+            .filter(record -> record.scope().isServiceShard() && view.isGarbage(record))
+            .forEach(garbage::add);
+      }
     }
+    return garbage;
+  }
 
-    /**
-     * Returns the records that have become garbage since an earlier view.
-     *
-     * @param changed the scopes whose records changed since that view
-     */
-    static List<SignedRecord> since(
-            View before, Collection<Scope> changed, IndexedRecordSet stored, View view) {
-        if (!view.trust().sameAuthorities(before.trust())) {
-            return all(stored, view);
-        }
-        var garbage = new ArrayList<>(inScopes(changed, stored, view));
-        for (var key : view.trust().revokedSince(before.trust())) {
-            var node = before.writerOf(key);
-            var records =
-                    node == null
-                            ? stored.recordsOf(key)
-                            : stored.recordsOf(key, new Scope.OfNode(node));
-            records.stream()
-                    .filter(record -> !changed.contains(record.scope()) && view.isGarbage(record))
-                    .forEach(garbage::add);
-        }
-        return garbage;
+  /**
+   * Returns the records that have become garbage since an earlier view.
+   *
+   * @param changed the scopes whose records changed since that view
+   */
+  static List<SignedRecord> since(
+      View before, Collection<Scope> changed, IndexedRecordSet stored, View view) {
+    if (!view.trust().sameAuthorities(before.trust())) {
+      return all(stored, view);
     }
+    var garbage = new ArrayList<>(inScopes(changed, stored, view));
+    for (var key : view.trust().revokedSince(before.trust())) {
+      var node = before.writerOf(key);
+      var records =
+          node == null ? stored.recordsOf(key) : stored.recordsOf(key, new Scope.OfNode(node));
+      records.stream()
+          .filter(record -> !changed.contains(record.scope()) && view.isGarbage(record))
+          .forEach(garbage::add);
+    }
+    return garbage;
+  }
 
-    private static List<SignedRecord> inScopes(
-            Collection<Scope> scopes, IndexedRecordSet stored, View view) {
-        var garbage = new ArrayList<SignedRecord>();
-        for (var scope : scopes) {
-            var rules = view.gcRules(scope);
-            stored.gcCandidates(scope).filter(rules::isGarbage).forEach(garbage::add);
-        }
-        return garbage;
+  private static List<SignedRecord> inScopes(
+      Collection<Scope> scopes, IndexedRecordSet stored, View view) {
+    var garbage = new ArrayList<SignedRecord>();
+    for (var scope : scopes) {
+      var rules = view.gcRules(scope);
+      stored.gcCandidates(scope).filter(rules::isGarbage).forEach(garbage::add);
     }
+    return garbage;
+  }
 }

@@ -22,76 +22,71 @@ import org.jspecify.annotations.Nullable;
  * replayed announcement has no effect, and a forged one fails verification.
  */
 final class LanAnnouncementCodec {
-    private static final int RECORDS_MAX = 2;
+  private static final int RECORDS_MAX = 2;
 
-    private LanAnnouncementCodec() {}
+  private LanAnnouncementCodec() {}
 
-    sealed interface ParseResult {}
+  sealed interface ParseResult {}
 
-    /**
-     * The records of one node from a parsed announcement. Their signatures are not yet verified.
-     */
-    record Parsed(Subject node, List<SignedRecord> records) implements ParseResult {}
+  /** The records of one node from a parsed announcement. Their signatures are not yet verified. */
+  record Parsed(Subject node, List<SignedRecord> records) implements ParseResult {}
 
-    record Invalid(String reason) implements ParseResult {}
+  record Invalid(String reason) implements ParseResult {}
 
-    /**
-     * Builds an edge's announcement from the records in its node scope. Returns null unless they
-     * include its trusted grant and its endpoint.
-     */
-    static @Nullable Bytes of(List<SignedRecord> ownScope, View view) {
-        var encoded = new ArrayList<Bytes>();
-        boolean granted = false;
-        boolean complete = false;
-        for (var record : ownScope) {
-            var subject = record.subject();
-            switch (record.decodePayload()) {
-                case NodeGrant payload -> {
-                    var trusted = view.nodeGrant(subject);
-                    if (!granted && trusted != null && trusted.equals(payload)) {
-                        encoded.add(record.bytes());
-                        granted = true;
-                    }
-                }
-                case Endpoint _ -> {
-                    var grant = view.nodeGrant(subject);
-                    if (grant != null
-                            && grant.isEdge()
-                            && grant.recordKey().equals(record.writer())) {
-                        encoded.add(record.bytes());
-                        complete = true;
-                    }
-                }
-                case null, default -> {}
-            }
+  /**
+   * Builds an edge's announcement from the records in its node scope. Returns null unless they
+   * include its trusted grant and its endpoint.
+   */
+  static @Nullable Bytes of(List<SignedRecord> ownScope, View view) {
+    var encoded = new ArrayList<Bytes>();
+    boolean granted = false;
+    boolean complete = false;
+    for (var record : ownScope) {
+      var subject = record.subject();
+      switch (record.decodePayload()) {
+        case NodeGrant payload -> {
+          var trusted = view.nodeGrant(subject);
+          if (!granted && trusted != null && trusted.equals(payload)) {
+            encoded.add(record.bytes());
+            granted = true;
+          }
         }
-        return complete && encoded.size() == RECORDS_MAX
-                ? GossipCodec.encode(new GossipMessage.Push(encoded))
-                : null;
-    }
-
-    static ParseResult parse(Bytes announcement) {
-        try {
-            if (!(GossipCodec.decode(announcement) instanceof GossipMessage.Push(var encoded))
-                    || encoded.isEmpty()
-                    || encoded.size() > RECORDS_MAX) {
-                return new Invalid("a LAN announcement must consist of a grant and an endpoint");
-            }
-            var records = new ArrayList<SignedRecord>();
-            for (var bytes : encoded) {
-                records.add(SignedRecord.parse(bytes));
-            }
-            var node = records.getFirst().subject();
-            for (var record : records) {
-                var header = record.header();
-                if (!header.subject().equals(node)
-                        || !header.scope().equals(new Scope.OfNode(node))) {
-                    return new Invalid("a LAN announcement must contain records of only one node");
-                }
-            }
-            return new Parsed(node, records);
-        } catch (MalformedRecordException malformed) {
-            return new Invalid(String.valueOf(malformed.getMessage()));
+        case Endpoint _ -> {
+          var grant = view.nodeGrant(subject);
+          if (grant != null && grant.isEdge() && grant.recordKey().equals(record.writer())) {
+            encoded.add(record.bytes());
+            complete = true;
+          }
         }
+        case null, default -> {}
+      }
     }
+    return complete && encoded.size() == RECORDS_MAX
+        ? GossipCodec.encode(new GossipMessage.Push(encoded))
+        : null;
+  }
+
+  static ParseResult parse(Bytes announcement) {
+    try {
+      if (!(GossipCodec.decode(announcement) instanceof GossipMessage.Push(var encoded))
+          || encoded.isEmpty()
+          || encoded.size() > RECORDS_MAX) {
+        return new Invalid("a LAN announcement must consist of a grant and an endpoint");
+      }
+      var records = new ArrayList<SignedRecord>();
+      for (var bytes : encoded) {
+        records.add(SignedRecord.parse(bytes));
+      }
+      var node = records.getFirst().subject();
+      for (var record : records) {
+        var header = record.header();
+        if (!header.subject().equals(node) || !header.scope().equals(new Scope.OfNode(node))) {
+          return new Invalid("a LAN announcement must contain records of only one node");
+        }
+      }
+      return new Parsed(node, records);
+    } catch (MalformedRecordException malformed) {
+      return new Invalid(String.valueOf(malformed.getMessage()));
+    }
+  }
 }

@@ -12,52 +12,52 @@ import org.jspecify.annotations.Nullable;
 
 /** Extracts the new records from LAN announcements, and limits their rate. Not thread-safe. */
 final class LanAnnouncementFilter {
-    /**
-     * The maximum number of new or invalid LAN announcements processed per tick. Known records need
-     * no signature check and are not counted, so replaying old announcements cannot block LAN
-     * discovery.
-     */
-    static final int MAX_ANNOUNCEMENTS_PER_TICK = 64;
+  /**
+   * The maximum number of new or invalid LAN announcements processed per tick. Known records need
+   * no signature check and are not counted, so replaying old announcements cannot block LAN
+   * discovery.
+   */
+  static final int MAX_ANNOUNCEMENTS_PER_TICK = 64;
 
-    private final Subject self;
-    private final Predicate<SignedRecord> isNew;
-    private final ReplicaEffectQueue effects;
-    private int announcementsThisTick;
+  private final Subject self;
+  private final Predicate<SignedRecord> isNew;
+  private final ReplicaEffectQueue effects;
+  private int announcementsThisTick;
 
-    LanAnnouncementFilter(Subject self, Predicate<SignedRecord> isNew, ReplicaEffectQueue effects) {
-        this.self = self;
-        this.isNew = isNew;
-        this.effects = effects;
-    }
+  LanAnnouncementFilter(Subject self, Predicate<SignedRecord> isNew, ReplicaEffectQueue effects) {
+    this.self = self;
+    this.isNew = isNew;
+    this.effects = effects;
+  }
 
-    void tick() {
-        announcementsThisTick = 0;
-    }
+  void tick() {
+    announcementsThisTick = 0;
+  }
 
-    /** Returns the new records of an announcement, or null if there are none to process. */
-    Gossip.@Nullable LanRecordsReceived admit(Bytes announcement) {
-        switch (LanAnnouncementCodec.parse(announcement)) {
-            case LanAnnouncementCodec.Invalid(var detail) -> {
-                if (tryCount()) {
-                    effects.reject("lan", RejectionReason.MALFORMED, detail);
-                }
-            }
-            case LanAnnouncementCodec.Parsed(var node, _) when node.equals(self) -> {}
-            case LanAnnouncementCodec.Parsed(var node, var records) -> {
-                var newRecords = records.stream().filter(isNew).map(SignedRecord::bytes).toList();
-                if (!newRecords.isEmpty() && tryCount()) {
-                    return new Gossip.LanRecordsReceived(node, newRecords);
-                }
-            }
+  /** Returns the new records of an announcement, or null if there are none to process. */
+  Gossip.@Nullable LanRecordsReceived admit(Bytes announcement) {
+    switch (LanAnnouncementCodec.parse(announcement)) {
+      case LanAnnouncementCodec.Invalid(var detail) -> {
+        if (tryCount()) {
+          effects.reject("lan", RejectionReason.MALFORMED, detail);
         }
-        return null;
-    }
-
-    private boolean tryCount() {
-        boolean allowed = ++announcementsThisTick <= MAX_ANNOUNCEMENTS_PER_TICK;
-        if (!allowed) {
-            effects.countRejections(RejectionReason.RATE, 1);
+      }
+      case LanAnnouncementCodec.Parsed(var node, _) when node.equals(self) -> {}
+      case LanAnnouncementCodec.Parsed(var node, var records) -> {
+        var newRecords = records.stream().filter(isNew).map(SignedRecord::bytes).toList();
+        if (!newRecords.isEmpty() && tryCount()) {
+          return new Gossip.LanRecordsReceived(node, newRecords);
         }
-        return allowed;
+      }
     }
+    return null;
+  }
+
+  private boolean tryCount() {
+    boolean allowed = ++announcementsThisTick <= MAX_ANNOUNCEMENTS_PER_TICK;
+    if (!allowed) {
+      effects.countRejections(RejectionReason.RATE, 1);
+    }
+    return allowed;
+  }
 }

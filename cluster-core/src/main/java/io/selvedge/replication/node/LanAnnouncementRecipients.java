@@ -14,28 +14,28 @@ import java.util.TreeSet;
  * a Community with it. A revoked node is excluded as soon as its revocation arrives.
  */
 public final class LanAnnouncementRecipients {
-    private LanAnnouncementRecipients() {}
+  private LanAnnouncementRecipients() {}
 
-    /**
-     * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the
-     * node is not an edge.
-     */
-    public static SortedSet<IkeKey> of(Subject node, View view) {
-        var keys = new TreeSet<IkeKey>();
-        var own = view.nodeGrant(node);
-        if (own == null || !own.isEdge()) {
-            return keys;
-        }
-        view.grants()
-                .forEach((other, granted) -> {
-                    var peerGrant = granted.payload();
-                    if (!other.equals(node)
-                            && peerGrant.isEdge()
-                            && peerGrant.site().equals(own.site())
-                            && !Collections.disjoint(peerGrant.communities(), own.communities())) {
-                        keys.add(peerGrant.ikeKey());
-                    }
-                });
-        return keys;
+  /**
+   * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the node
+   * is not an edge.
+   */
+  public static SortedSet<IkeKey> of(Subject node, View view) {
+    var keys = new TreeSet<IkeKey>();
+    var own = view.nodeGrant(node);
+    if (own == null || !own.isEdge()) {
+      return keys;
     }
+    view.grants()
+        .forEach((other, granted) -> {
+          var peerGrant = granted.payload();
+          if (!other.equals(node)
+              && peerGrant.isEdge()
+              && peerGrant.site().equals(own.site())
+              && !Collections.disjoint(peerGrant.communities(), own.communities())) {
+            keys.add(peerGrant.ikeKey());
+          }
+        });
+    return keys;
+  }
 }

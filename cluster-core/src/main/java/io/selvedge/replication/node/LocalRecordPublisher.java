@@ -21,72 +21,71 @@ import org.jspecify.annotations.Nullable;
  * changes.
  */
 final class LocalRecordPublisher {
-    private final Signer signer;
-    private final RecordVersionAllocator versions;
+  private final Signer signer;
+  private final RecordVersionAllocator versions;
 
-    LocalRecordPublisher(Signer signer, RecordVersionAllocator versions) {
-        this.signer = signer;
-        this.versions = versions;
-    }
+  LocalRecordPublisher(Signer signer, RecordVersionAllocator versions) {
+    this.signer = signer;
+    this.versions = versions;
+  }
 
-    /** Ensures that the next version is higher than a version seen on another node. */
-    void raiseAbove(RecordVersion seen) {
-        versions.raiseAbove(seen);
-    }
+  /** Ensures that the next version is higher than a version seen on another node. */
+  void raiseAbove(RecordVersion seen) {
+    versions.raiseAbove(seen);
+  }
 
-    RecordVersion nextVersion() {
-        return versions.next();
-    }
+  RecordVersion nextVersion() {
+    return versions.next();
+  }
 
-    /** Signs a record whose header has a version from {@link #nextVersion}. */
-    SignedRecord sign(RecordHeader header, Payload payload) {
-        return signer.sign(header, payload);
-    }
+  /** Signs a record whose header has a version from {@link #nextVersion}. */
+  SignedRecord sign(RecordHeader header, Payload payload) {
+    return signer.sign(header, payload);
+  }
 
-    /**
-     * Signs all of this node's records again, with versions higher than a version seen on another
-     * node.
-     */
-    List<SignedRecord> supersede(IndexedRecordSet stored, RecordVersion seen) {
-        versions.raiseAbove(seen);
-        var records = new ArrayList<SignedRecord>();
-        for (var decoded : stored.decoded()) {
-            var header = decoded.header();
-            if (header.writer().equals(signer.key())) {
-                records.add(
-                        signer.sign(
-                                new RecordHeader(
-                                        header.type(),
-                                        header.subject(),
-                                        header.writer(),
-                                        header.scope(),
-                                        versions.next(),
-                                        header.publication()),
-                                decoded.payload()));
-            }
-        }
-        return records;
+  /**
+   * Signs all of this node's records again, with versions higher than a version seen on another
+   * node.
+   */
+  List<SignedRecord> supersede(IndexedRecordSet stored, RecordVersion seen) {
+    versions.raiseAbove(seen);
+    var records = new ArrayList<SignedRecord>();
+    for (var decoded : stored.decoded()) {
+      var header = decoded.header();
+      if (header.writer().equals(signer.key())) {
+        records.add(
+            signer.sign(
+                new RecordHeader(
+                    header.type(),
+                    header.subject(),
+                    header.writer(),
+                    header.scope(),
+                    versions.next(),
+                    header.publication()),
+                decoded.payload()));
+      }
     }
+    return records;
+  }
 
-    /**
-     * Returns the payload that this node currently publishes for a type and subject. Returns null
-     * if there is none, or if there are two conflicting records.
-     */
-    @Nullable Payload currentPayload(IndexedRecordSet stored, RecordType type, Subject subject) {
-        var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
-        var records = stored.records(slot);
-        return records.size() == 1 ? records.getFirst().decodePayload() : null;
-    }
+  /**
+   * Returns the payload that this node currently publishes for a type and subject. Returns null if
+   * there is none, or if there are two conflicting records.
+   */
+  @Nullable Payload currentPayload(IndexedRecordSet stored, RecordType type, Subject subject) {
+    var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
+    var records = stored.records(slot);
+    return records.size() == 1 ? records.getFirst().decodePayload() : null;
+  }
 
-    /**
-     * Signs a new record in the subject's node scope, or returns null if the current record has the
-     * same payload.
-     */
-    @Nullable SignedRecord signIfChanged(
-            IndexedRecordSet stored, Subject subject, Payload payload) {
-        if (payload.equals(currentPayload(stored, payload.type(), subject))) {
-            return null;
-        }
-        return signer.sign(subject, new Scope.OfNode(subject), versions.next(), payload);
+  /**
+   * Signs a new record in the subject's node scope, or returns null if the current record has the
+   * same payload.
+   */
+  @Nullable SignedRecord signIfChanged(IndexedRecordSet stored, Subject subject, Payload payload) {
+    if (payload.equals(currentPayload(stored, payload.type(), subject))) {
+      return null;
     }
+    return signer.sign(subject, new Scope.OfNode(subject), versions.next(), payload);
+  }
 }

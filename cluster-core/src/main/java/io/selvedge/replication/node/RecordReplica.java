@@ -49,613 +49,593 @@ import org.jspecify.annotations.Nullable;
  * new one from disk.
  */
 public final class RecordReplica {
-    /** The interval between a node's LAN announcements, in ticks. */
-    static final int ANNOUNCE_TICKS = 20;
+  /** The interval between a node's LAN announcements, in ticks. */
+  static final int ANNOUNCE_TICKS = 20;
 
-    private final Identity self;
-    private final SignatureVerifier verifier;
-    private final ReplicaEffectQueue effects;
-    private final Gossip gossip;
-    private final DatagramAuthenticator gate;
-    private final LocalRecordPublisher own;
-    private final LocalRecordProducer localRecords;
-    private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
-    private final AuthorityRevocationDeferrer handover;
-    private final TrustedServiceReader services = new TrustedServiceReader();
-    private final LanAnnouncementFilter announcements;
-    private final ClusterSetReplicator clusterSet;
-    private final TrustedPolicyReader policies;
-    private final PodAddressPublisher podAddresses;
-    private final Duration tickInterval;
+  private final Identity self;
+  private final SignatureVerifier verifier;
+  private final ReplicaEffectQueue effects;
+  private final Gossip gossip;
+  private final DatagramAuthenticator gate;
+  private final LocalRecordPublisher own;
+  private final LocalRecordProducer localRecords;
+  private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
+  private final AuthorityRevocationDeferrer handover;
+  private final TrustedServiceReader services = new TrustedServiceReader();
+  private final LanAnnouncementFilter announcements;
+  private final ClusterSetReplicator clusterSet;
+  private final TrustedPolicyReader policies;
+  private final PodAddressPublisher podAddresses;
+  private final Duration tickInterval;
 
-    private final TreeSet<Subject> reachable = new TreeSet<>();
-    private final TreeSet<Scope> changed = new TreeSet<>();
+  private final TreeSet<Subject> reachable = new TreeSet<>();
+  private final TreeSet<Scope> changed = new TreeSet<>();
 
-    private Gossip.NeighboursChanged neighbours =
-            new Gossip.NeighboursChanged("", GossipRateLimitTier.EDGE, new TreeMap<>());
-    private View view;
-    private List<IpAddress> underlay = List.of();
-    private boolean ownRecordsDirty = true;
-    private long ticks;
-    private boolean fromTrustedSource;
+  private Gossip.NeighboursChanged neighbours =
+      new Gossip.NeighboursChanged("", GossipRateLimitTier.EDGE, new TreeMap<>());
+  private View view;
+  private List<IpAddress> underlay = List.of();
+  private boolean ownRecordsDirty = true;
+  private long ticks;
+  private boolean fromTrustedSource;
 
-    /**
-     * The identity of the local node.
-     *
-     * @param signer signs with the node's record key
-     * @param root the root key, which is the trust anchor of the fabric
-     */
-    public record Identity(Subject subject, Signer signer, RecordPublicKey root) {}
+  /**
+   * The identity of the local node.
+   *
+   * @param signer signs with the node's record key
+   * @param root the root key, which is the trust anchor of the fabric
+   */
+  public record Identity(Subject subject, Signer signer, RecordPublicKey root) {}
 
-    /**
-     * Restores a replica from the records on disk.
-     *
-     * @param reserved the highest record version that an earlier run of the node reserved with
-     *     {@link ReplicaEffect.ReserveVersions}, or (1, 0) on the first run
-     */
-    public RecordReplica(
-            Identity self,
-            IndexedRecordSet stored,
-            RecordVersion reserved,
-            SignatureVerifier verifier,
-            GossipSettings settings) {
-        this.self = self;
-        this.verifier = verifier;
-        this.tickInterval = settings.tick();
-        this.effects = new ReplicaEffectQueue(self.signer());
-        this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
-        this.gossip =
-                new Gossip(Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
-        var above = highest(stored, reserved);
-        this.own =
-                new LocalRecordPublisher(
-                        self.signer(),
-                        new RecordVersionAllocator(
-                                above,
-                                upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
-        this.localRecords = new LocalRecordProducer(own, self.subject());
-        this.handover = new AuthorityRevocationDeferrer(self.subject(), self.root());
-        Consumer<String> onMalformed =
-                problem ->
-                        effects.reject(
-                                self.subject().toString(), RejectionReason.MALFORMED, problem);
-        this.policies = new TrustedPolicyReader(self.subject().cluster(), onMalformed);
-        this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
-        this.announcements = new LanAnnouncementFilter(self.subject(), this::isNew, effects);
-        this.clusterSet =
-                new ClusterSetReplicator(
-                        self, stored, own, new ClusterSetAdapter(), effects, verifier, settings);
-        this.view =
-                View.of(
-                        stored.scopes().stream()
-                                .filter(Scope::isInView)
-                                .flatMap(scope -> stored.decodedForView(scope).stream())
-                                .toList(),
-                        self.root());
+  /**
+   * Restores a replica from the records on disk.
+   *
+   * @param reserved the highest record version that an earlier run of the node reserved with {@link
+   *     ReplicaEffect.ReserveVersions}, or (1, 0) on the first run
+   */
+  public RecordReplica(
+      Identity self,
+      IndexedRecordSet stored,
+      RecordVersion reserved,
+      SignatureVerifier verifier,
+      GossipSettings settings) {
+    this.self = self;
+    this.verifier = verifier;
+    this.tickInterval = settings.tick();
+    this.effects = new ReplicaEffectQueue(self.signer());
+    this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
+    this.gossip =
+        new Gossip(Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
+    var above = highest(stored, reserved);
+    this.own =
+        new LocalRecordPublisher(
+            self.signer(),
+            new RecordVersionAllocator(
+                above, upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
+    this.localRecords = new LocalRecordProducer(own, self.subject());
+    this.handover = new AuthorityRevocationDeferrer(self.subject(), self.root());
+    Consumer<String> onMalformed =
+        problem -> effects.reject(self.subject().toString(), RejectionReason.MALFORMED, problem);
+    this.policies = new TrustedPolicyReader(self.subject().cluster(), onMalformed);
+    this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
+    this.announcements = new LanAnnouncementFilter(self.subject(), this::isNew, effects);
+    this.clusterSet =
+        new ClusterSetReplicator(
+            self, stored, own, new ClusterSetAdapter(), effects, verifier, settings);
+    this.view =
+        View.of(
+            stored.scopes().stream()
+                .filter(Scope::isInView)
+                .flatMap(scope -> stored.decodedForView(scope).stream())
+                .toList(),
+            self.root());
+  }
+
+  /** Returns the node's current trusted view. */
+  public View view() {
+    return view;
+  }
+
+  /**
+   * Returns the view from which the node must derive its plan. It differs from {@link #view} only
+   * on a connector whose cluster has just left its cluster set, and which retains its tunnels for
+   * {@value ClusterSetGossip#LEAVE_TICKS} ticks in order to announce that.
+   */
+  public View viewForPlanning() {
+    return clusterSet.viewForPlanning();
+  }
+
+  /** Returns the stored records. The caller must not modify them. */
+  public IndexedRecordSet records() {
+    return gossip.records();
+  }
+
+  /** Returns whether this node appears to have the same records as its neighbours. */
+  public boolean isInSync() {
+    return gossip.isInSync();
+  }
+
+  /** Returns whether gossip is idle, in which case the caller may deliver ticks in pairs. */
+  public boolean isIdle() {
+    return gossip.isIdle();
+  }
+
+  /** See {@link Gossip#pollSoon}. */
+  public void pollSoon() {
+    gossip.pollSoon();
+  }
+
+  /**
+   * Returns the number of rejections since startup by reason. Reasons that never occurred are
+   * omitted.
+   */
+  public SortedMap<RejectionReason, Long> rejections() {
+    return effects.rejections();
+  }
+
+  /** Returns the part of {@link #rejections} that remote connectors caused, by their cluster. */
+  public SortedMap<String, SortedMap<RejectionReason, Long>> clusterRejections() {
+    return clusterSet.rejections();
+  }
+
+  /** Returns whether a message from the neighbour arrived within the given duration. */
+  public boolean wasSeenWithin(Duration window, Subject neighbour, Instant now) {
+    return gossip.wasSeenWithin(window, neighbour, now);
+  }
+
+  /**
+   * Evicts record bodies from the heap. Call this after all effects have been executed, when all
+   * records are on disk.
+   */
+  public void evictBodies() {
+    gossip.records().evictBodies();
+    clusterSet.evictBodies();
+  }
+
+  /**
+   * Provides the records that an earlier run saved for {@link ReplicaEffect.SavePolicySnapshot}.
+   * Must be called before any input is processed.
+   */
+  public void restorePolicySnapshot(List<SignedRecord> saved) {
+    policies.restore(saved);
+  }
+
+  /**
+   * Merges the records received during enrollment and computes the initial view. Must be called
+   * before any input is processed.
+   */
+  public List<ReplicaEffect> start(
+      Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
+    gossip(new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())), now, random);
+    gossip(
+        new Gossip.GarbageRecordsFound(GarbageRecordFinder.all(records(), view), this::isGarbage),
+        now,
+        random);
+    publish(applicable(enrollment), now, random);
+    view = clusterSet.withRemoteEdges(view, now); // the first plan must retain their tunnels
+    updateView(now, random);
+    return effects.drain();
+  }
+
+  /**
+   * Omits the Communities and edges in a spare's enrollment that the node has stopped replicating.
+   * No peer would update them.
+   */
+  private Collection<SignedRecord> applicable(Collection<SignedRecord> enrollment) {
+    if (view.grant(self.subject()) == null) {
+      return enrollment;
     }
+    var subscriptions = view.subscriptions(self.subject());
+    return enrollment.stream()
+        .filter(record -> subscriptions.covers(record.scope()) || !isAboutEdges(record))
+        .toList();
+  }
 
-    /** Returns the node's current trusted view. */
-    public View view() {
-        return view;
-    }
+  private static boolean isAboutEdges(SignedRecord record) {
+    return record.scope() instanceof Scope.OfCommunity
+        || (record.decodePayload() instanceof NodeGrant grant && grant.isEdge());
+  }
 
-    /**
-     * Returns the view from which the node must derive its plan. It differs from {@link #view} only
-     * on a connector whose cluster has just left its cluster set, and which retains its tunnels for
-     * {@value ClusterSetGossip#LEAVE_TICKS} ticks in order to announce that.
-     */
-    public View viewForPlanning() {
-        return clusterSet.viewForPlanning();
-    }
-
-    /** Returns the stored records. The caller must not modify them. */
-    public IndexedRecordSet records() {
-        return gossip.records();
-    }
-
-    /** Returns whether this node appears to have the same records as its neighbours. */
-    public boolean isInSync() {
-        return gossip.isInSync();
-    }
-
-    /** Returns whether gossip is idle, in which case the caller may deliver ticks in pairs. */
-    public boolean isIdle() {
-        return gossip.isIdle();
-    }
-
-    /** See {@link Gossip#pollSoon}. */
-    public void pollSoon() {
-        gossip.pollSoon();
-    }
-
-    /**
-     * Returns the number of rejections since startup by reason. Reasons that never occurred are
-     * omitted.
-     */
-    public SortedMap<RejectionReason, Long> rejections() {
-        return effects.rejections();
-    }
-
-    /** Returns the part of {@link #rejections} that remote connectors caused, by their cluster. */
-    public SortedMap<String, SortedMap<RejectionReason, Long>> clusterRejections() {
-        return clusterSet.rejections();
-    }
-
-    /** Returns whether a message from the neighbour arrived within the given duration. */
-    public boolean wasSeenWithin(Duration window, Subject neighbour, Instant now) {
-        return gossip.wasSeenWithin(window, neighbour, now);
-    }
-
-    /**
-     * Evicts record bodies from the heap. Call this after all effects have been executed, when all
-     * records are on disk.
-     */
-    public void evictBodies() {
-        gossip.records().evictBodies();
-        clusterSet.evictBodies();
-    }
-
-    /**
-     * Provides the records that an earlier run saved for {@link ReplicaEffect.SavePolicySnapshot}.
-     * Must be called before any input is processed.
-     */
-    public void restorePolicySnapshot(List<SignedRecord> saved) {
-        policies.restore(saved);
-    }
-
-    /**
-     * Merges the records received during enrollment and computes the initial view. Must be called
-     * before any input is processed.
-     */
-    public List<ReplicaEffect> start(
-            Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
-        gossip(new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())), now, random);
-        gossip(
-                new Gossip.GarbageRecordsFound(
-                        GarbageRecordFinder.all(records(), view), this::isGarbage),
-                now,
-                random);
-        publish(applicable(enrollment), now, random);
-        view = clusterSet.withRemoteEdges(view, now); // the first plan must retain their tunnels
-        updateView(now, random);
-        return effects.drain();
-    }
-
-    /**
-     * Omits the Communities and edges in a spare's enrollment that the node has stopped
-     * replicating. No peer would update them.
-     */
-    private Collection<SignedRecord> applicable(Collection<SignedRecord> enrollment) {
-        if (view.grant(self.subject()) == null) {
-            return enrollment;
-        }
-        var subscriptions = view.subscriptions(self.subject());
-        return enrollment.stream()
-                .filter(record -> subscriptions.covers(record.scope()) || !isAboutEdges(record))
-                .toList();
-    }
-
-    private static boolean isAboutEdges(SignedRecord record) {
-        return record.scope() instanceof Scope.OfCommunity
-                || (record.decodePayload() instanceof NodeGrant grant && grant.isEdge());
-    }
-
-    /** Processes one input and returns the effects that the caller must execute in order. */
-    public List<ReplicaEffect> on(ReplicaInput input, Instant now, RandomGenerator random) {
-        switch (input) {
-            case ReplicaInput.Tick _ -> tick(now, random);
-            case ReplicaInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
-            case ReplicaInput.FellBackToRelay(var peer) ->
-                    send(peer, new GossipMessage.RelayFallbackNotice());
-            case ReplicaInput.QueueOverflowed(var datagrams) ->
-                    effects.countRejections(RejectionReason.QUEUE_FULL, datagrams);
-            case ReplicaInput.AnnouncementReceived(var announcement) ->
-                    receiveAnnouncement(announcement, now, random);
-            case ReplicaInput.ReachablePeersChanged(var peers) -> {
-                reachable.clear();
-                reachable.addAll(peers);
-                updateNeighbours(now, random);
-            }
-            case ReplicaInput.EndpointsObserved(var peers) ->
-                    write(localRecords.observations(view, records(), peers), now, random);
-            case ReplicaInput.UnderlayChanged(var addresses) -> {
-                if (!addresses.equals(underlay)) {
-                    underlay = addresses;
-                    ownRecordsDirty = true;
-                }
-                writeOwn(now, random);
-            }
-            case ReplicaInput.RecordsPublished(var records) -> publish(records, now, random);
-            case ReplicaInput.ExportsChanged(var parts) ->
-                    clusterSet.setExports(parts, now, random);
-            case ReplicaInput.RemoteConnectorsChanged(var addresses) ->
-                    clusterSet.setRemoteConnectors(addresses, now, random);
-            case ReplicaInput.RemoteClusterDatagram(var from, var bytes) ->
-                    clusterSet.receive(from, bytes, now, random);
-            case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
-                podAddresses.set(addresses);
-                writePodAddresses(Duration.ZERO, now, random);
-            }
-            case ReplicaInput.LocalRecordChanged(var payload) -> {
-                localRecords.put(payload);
-                ownRecordsDirty = true;
-                writeOwn(now, random);
-            }
-        }
-        if (!changed.isEmpty()) {
-            updateView(now, random);
-        }
-        readPolicies();
-        clusterSet.readExports(now, random);
-        // Services are not read in start(), because that would delay tunnel setup.
-        var served = services.read(records(), view.trust());
-        if (served != null) {
-            effects.add(new ReplicaEffect.ServicesUpdated(served));
-        }
-        return effects.drain();
-    }
-
-    /**
-     * Merges records from a trusted source, such as the node's enrollment. Unlike in gossip, the
-     * revocation of an authority takes effect immediately, because such a source must also provide
-     * the new authority's records.
-     */
-    private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
-        fromTrustedSource = true;
-        gossip(
-                new Gossip.RecordsPublished(
-                        records.stream()
-                                .filter(record -> !record.scope().spansClusters())
-                                .toList()),
-                now,
-                random);
-        fromTrustedSource = false;
-        clusterSet.addFromTrustedSource(records, now, random);
-    }
-
-    private void readPolicies() {
-        var updated = policies.read(records(), view);
-        var unsaved = policies.drainUnsaved();
-        // Saving comes second, so that its disk write does not delay the enforcement. But if newer
-        // records have replaced a part, a crash in between would restore older policies.
-        boolean saveFirst = unsaved != null && !unsaved.added().stream().allMatch(this::isStored);
-        if (updated != null && !saveFirst) {
-            effects.add(new ReplicaEffect.PoliciesUpdated(updated));
-        }
-        if (unsaved != null) {
-            effects.add(new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
-        }
-        if (updated != null && saveFirst) {
-            effects.add(new ReplicaEffect.PoliciesUpdated(updated));
-        }
-    }
-
-    private boolean isStored(SignedRecord record) {
-        return records().records(record.slot()).contains(record);
-    }
-
-    private void writePodAddresses(Duration within, Instant now, RandomGenerator random) {
-        if (podAddresses.isDue(now, within)
-                && !duplicateKeyGuard.isDuplicateDetected()
-                && !isRemoved()) {
-            write(podAddresses.changes(records()), now, random);
-        }
-    }
-
-    private boolean isRemoved() {
-        return view.isRevoked(self.signer().key())
-                || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved();
-    }
-
-    private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
-        if (!garbage.isEmpty()) {
-            gossip(new Gossip.GarbageRecordsFound(garbage, this::isGarbage), now, random);
-        }
-    }
-
-    /** Connects the replication of the cluster set to this replica's view and gossip. */
-    private final class ClusterSetAdapter implements ClusterSetReplicator.ReplicaAccess {
-        @Override
-        public View view() {
-            return view;
-        }
-
-        @Override
-        public boolean isNew(SignedRecord record) {
-            return RecordReplica.this.isNew(record);
-        }
-
-        @Override
-        public boolean isGarbage(SignedRecord record) {
-            return RecordReplica.this.isGarbage(record);
-        }
-
-        @Override
-        public boolean maySign() {
-            return !duplicateKeyGuard.isDuplicateDetected();
-        }
-
-        @Override
-        public void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
-            RecordReplica.this.gossip(input, now, random);
-        }
-
-        @Override
-        public void updateQuotas(Instant now, RandomGenerator random) {
-            gossip(new Gossip.QuotasChanged(RecordReplica.this::quota), now, random);
-        }
-    }
-
-    @SuppressWarnings("ReferenceEquality") // a view is replaced whenever it changes
-    private void tick(Instant now, RandomGenerator random) {
-        ticks++;
-        announcements.tick();
-        if (handover.tick(!reachable.isEmpty())) {
-            gossip(new Gossip.QuotasChanged(this::quota), now, random);
-        }
-        gossip(new Gossip.Tick(), now, random);
-        switch (duplicateKeyGuard.tick()) {
-            case SigningKeyCloneDetector.Wait _ -> {}
-            case SigningKeyCloneDetector.Republish(var seen) ->
-                    gossip(
-                            new Gossip.RecordsPublished(own.supersede(records(), seen)),
-                            now,
-                            random);
-            case SigningKeyCloneDetector.StopPublishing(var seen) ->
-                    effects.add(new ReplicaEffect.DuplicateIdentity(seen));
+  /** Processes one input and returns the effects that the caller must execute in order. */
+  public List<ReplicaEffect> on(ReplicaInput input, Instant now, RandomGenerator random) {
+    switch (input) {
+      case ReplicaInput.Tick _ -> tick(now, random);
+      case ReplicaInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
+      case ReplicaInput.FellBackToRelay(var peer) ->
+          send(peer, new GossipMessage.RelayFallbackNotice());
+      case ReplicaInput.QueueOverflowed(var datagrams) ->
+          effects.countRejections(RejectionReason.QUEUE_FULL, datagrams);
+      case ReplicaInput.AnnouncementReceived(var announcement) ->
+          receiveAnnouncement(announcement, now, random);
+      case ReplicaInput.ReachablePeersChanged(var peers) -> {
+        reachable.clear();
+        reachable.addAll(peers);
+        updateNeighbours(now, random);
+      }
+      case ReplicaInput.EndpointsObserved(var peers) ->
+          write(localRecords.observations(view, records(), peers), now, random);
+      case ReplicaInput.UnderlayChanged(var addresses) -> {
+        if (!addresses.equals(underlay)) {
+          underlay = addresses;
+          ownRecordsDirty = true;
         }
         writeOwn(now, random);
-        writePodAddresses(tickInterval, now, random);
-        clusterSet.tick(now, random);
-        // Waiting for the tick limits how often another cluster can change this node's plan.
-        var before = view;
-        view = clusterSet.withRemoteEdges(view, now);
-        if (view != before && changed.isEmpty()) {
-            effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
-        }
-        if (ticks % ANNOUNCE_TICKS == 1) {
-            announce();
-        }
+      }
+      case ReplicaInput.RecordsPublished(var records) -> publish(records, now, random);
+      case ReplicaInput.ExportsChanged(var parts) -> clusterSet.setExports(parts, now, random);
+      case ReplicaInput.RemoteConnectorsChanged(var addresses) ->
+          clusterSet.setRemoteConnectors(addresses, now, random);
+      case ReplicaInput.RemoteClusterDatagram(var from, var bytes) ->
+          clusterSet.receive(from, bytes, now, random);
+      case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
+        podAddresses.set(addresses);
+        writePodAddresses(Duration.ZERO, now, random);
+      }
+      case ReplicaInput.LocalRecordChanged(var payload) -> {
+        localRecords.put(payload);
+        ownRecordsDirty = true;
+        writeOwn(now, random);
+      }
+    }
+    if (!changed.isEmpty()) {
+      updateView(now, random);
+    }
+    readPolicies();
+    clusterSet.readExports(now, random);
+    // Services are not read in start(), because that would delay tunnel setup.
+    var served = services.read(records(), view.trust());
+    if (served != null) {
+      effects.add(new ReplicaEffect.ServicesUpdated(served));
+    }
+    return effects.drain();
+  }
+
+  /**
+   * Merges records from a trusted source, such as the node's enrollment. Unlike in gossip, the
+   * revocation of an authority takes effect immediately, because such a source must also provide
+   * the new authority's records.
+   */
+  private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
+    fromTrustedSource = true;
+    gossip(
+        new Gossip.RecordsPublished(
+            records.stream().filter(record -> !record.scope().spansClusters()).toList()),
+        now,
+        random);
+    fromTrustedSource = false;
+    clusterSet.addFromTrustedSource(records, now, random);
+  }
+
+  private void readPolicies() {
+    var updated = policies.read(records(), view);
+    var unsaved = policies.drainUnsaved();
+    // Saving comes second, so that its disk write does not delay the enforcement. But if newer
+    // records have replaced a part, a crash in between would restore older policies.
+    boolean saveFirst = unsaved != null && !unsaved.added().stream().allMatch(this::isStored);
+    if (updated != null && !saveFirst) {
+      effects.add(new ReplicaEffect.PoliciesUpdated(updated));
+    }
+    if (unsaved != null) {
+      effects.add(new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
+    }
+    if (updated != null && saveFirst) {
+      effects.add(new ReplicaEffect.PoliciesUpdated(updated));
+    }
+  }
+
+  private boolean isStored(SignedRecord record) {
+    return records().records(record.slot()).contains(record);
+  }
+
+  private void writePodAddresses(Duration within, Instant now, RandomGenerator random) {
+    if (podAddresses.isDue(now, within)
+        && !duplicateKeyGuard.isDuplicateDetected()
+        && !isRemoved()) {
+      write(podAddresses.changes(records()), now, random);
+    }
+  }
+
+  private boolean isRemoved() {
+    return view.isRevoked(self.signer().key())
+        || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved();
+  }
+
+  private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
+    if (!garbage.isEmpty()) {
+      gossip(new Gossip.GarbageRecordsFound(garbage, this::isGarbage), now, random);
+    }
+  }
+
+  /** Connects the replication of the cluster set to this replica's view and gossip. */
+  private final class ClusterSetAdapter implements ClusterSetReplicator.ReplicaAccess {
+    @Override
+    public View view() {
+      return view;
     }
 
-    private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
-        switch (gate.admit(view, from, bytes, now)) {
-            case DatagramAuthenticator.Rejected(var cause, var detail) ->
-                    effects.reject(from.toString(), cause, detail);
-            case DatagramAuthenticator.Authenticated(
-                            var node,
-                            GossipMessage.RelayFallbackNotice _) ->
-                    effects.add(new ReplicaEffect.PeerFellBackToRelay(node));
-            case DatagramAuthenticator.Authenticated(var node, var message) -> {
-                gossip(new Gossip.MessageReceived(node, message), now, random);
-                if (effects.hasRejected(RejectionReason.RATE)) {
-                    gate.penalize(view, node, message, this::isNew);
-                }
-            }
+    @Override
+    public boolean isNew(SignedRecord record) {
+      return RecordReplica.this.isNew(record);
+    }
+
+    @Override
+    public boolean isGarbage(SignedRecord record) {
+      return RecordReplica.this.isGarbage(record);
+    }
+
+    @Override
+    public boolean maySign() {
+      return !duplicateKeyGuard.isDuplicateDetected();
+    }
+
+    @Override
+    public void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
+      RecordReplica.this.gossip(input, now, random);
+    }
+
+    @Override
+    public void updateQuotas(Instant now, RandomGenerator random) {
+      gossip(new Gossip.QuotasChanged(RecordReplica.this::quota), now, random);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a view is replaced whenever it changes
+  private void tick(Instant now, RandomGenerator random) {
+    ticks++;
+    announcements.tick();
+    if (handover.tick(!reachable.isEmpty())) {
+      gossip(new Gossip.QuotasChanged(this::quota), now, random);
+    }
+    gossip(new Gossip.Tick(), now, random);
+    switch (duplicateKeyGuard.tick()) {
+      case SigningKeyCloneDetector.Wait _ -> {}
+      case SigningKeyCloneDetector.Republish(var seen) ->
+          gossip(new Gossip.RecordsPublished(own.supersede(records(), seen)), now, random);
+      case SigningKeyCloneDetector.StopPublishing(var seen) ->
+          effects.add(new ReplicaEffect.DuplicateIdentity(seen));
+    }
+    writeOwn(now, random);
+    writePodAddresses(tickInterval, now, random);
+    clusterSet.tick(now, random);
+    // Waiting for the tick limits how often another cluster can change this node's plan.
+    var before = view;
+    view = clusterSet.withRemoteEdges(view, now);
+    if (view != before && changed.isEmpty()) {
+      effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
+    }
+    if (ticks % ANNOUNCE_TICKS == 1) {
+      announce();
+    }
+  }
+
+  private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
+    switch (gate.admit(view, from, bytes, now)) {
+      case DatagramAuthenticator.Rejected(var cause, var detail) ->
+          effects.reject(from.toString(), cause, detail);
+      case DatagramAuthenticator.Authenticated(var node, GossipMessage.RelayFallbackNotice _) ->
+          effects.add(new ReplicaEffect.PeerFellBackToRelay(node));
+      case DatagramAuthenticator.Authenticated(var node, var message) -> {
+        gossip(new Gossip.MessageReceived(node, message), now, random);
+        if (effects.hasRejected(RejectionReason.RATE)) {
+          gate.penalize(view, node, message, this::isNew);
         }
+      }
     }
+  }
 
-    private void receiveAnnouncement(Bytes announcement, Instant now, RandomGenerator random) {
-        var received = announcements.admit(announcement);
-        if (received != null) {
-            gossip(received, now, random);
+  private void receiveAnnouncement(Bytes announcement, Instant now, RandomGenerator random) {
+    var received = announcements.admit(announcement);
+    if (received != null) {
+      gossip(received, now, random);
+    }
+  }
+
+  private boolean isNew(SignedRecord record) {
+    return switch (records().previewMerge(record)) {
+      case ACCEPTED, EQUIVOCATION -> true;
+      case ALREADY_KNOWN, SUPERSEDED -> false;
+    };
+  }
+
+  /** Updates the gossip neighbours if reachability or a grant has changed. */
+  private void updateNeighbours(Instant now, RandomGenerator random) {
+    var infos = new TreeMap<Subject, Gossip.NeighbourInfo>();
+    reachable.forEach(peer -> infos.put(peer, neighbourInfo(peer)));
+    var own = neighbourInfo(self.subject());
+    if (!infos.equals(neighbours.live()) || own.rateClass() != neighbours.rateClass()) {
+      neighbours = new Gossip.NeighboursChanged(own.site(), own.rateClass(), infos);
+      gossip(neighbours, now, random);
+    }
+  }
+
+  private boolean isNeighbourInfoStale(Subject node) {
+    var known = neighbours.live().get(node);
+    return node.equals(self.subject()) || (known != null && !known.equals(neighbourInfo(node)));
+  }
+
+  private Gossip.NeighbourInfo neighbourInfo(Subject node) {
+    var grant = view.nodeGrant(node);
+    return grant == null
+        ? new Gossip.NeighbourInfo("", GossipRateLimitTier.EDGE)
+        : new Gossip.NeighbourInfo(grant.site(), GossipRateLimitTier.of(grant));
+  }
+
+  /** Publishes the node's own records if they may have changed. */
+  private void writeOwn(Instant now, RandomGenerator random) {
+    if (!ownRecordsDirty) {
+      return;
+    }
+    ownRecordsDirty = false;
+    if (isRemoved()) {
+      return; // no node would accept the records
+    }
+    write(localRecords.payloads(records()), now, random);
+    if (write(localRecords.endpoint(view, records(), underlay), now, random)) {
+      announce();
+    }
+  }
+
+  private boolean write(List<SignedRecord> records, Instant now, RandomGenerator random) {
+    if (records.isEmpty() || duplicateKeyGuard.isDuplicateDetected()) {
+      return false;
+    }
+    gossip(new Gossip.RecordsPublished(records), now, random);
+    return true;
+  }
+
+  /**
+   * Passes an input to gossip, translates the resulting effects, and tracks the scopes that
+   * changed.
+   */
+  private void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
+    for (var effect : gossip.on(input, now, random)) {
+      switch (effect) {
+        case Gossip.RecordsStored(var records) -> {
+          effects.add(new ReplicaEffect.Store(records));
+          records.forEach(this::markChanged);
+          clusterSet.onStored(records, input instanceof Gossip.MessageReceived, now, random);
         }
-    }
-
-    private boolean isNew(SignedRecord record) {
-        return switch (records().previewMerge(record)) {
-            case ACCEPTED, EQUIVOCATION -> true;
-            case ALREADY_KNOWN, SUPERSEDED -> false;
-        };
-    }
-
-    /** Updates the gossip neighbours if reachability or a grant has changed. */
-    private void updateNeighbours(Instant now, RandomGenerator random) {
-        var infos = new TreeMap<Subject, Gossip.NeighbourInfo>();
-        reachable.forEach(peer -> infos.put(peer, neighbourInfo(peer)));
-        var own = neighbourInfo(self.subject());
-        if (!infos.equals(neighbours.live()) || own.rateClass() != neighbours.rateClass()) {
-            neighbours = new Gossip.NeighboursChanged(own.site(), own.rateClass(), infos);
-            gossip(neighbours, now, random);
+        case Gossip.RecordsDropped(var records) -> {
+          effects.add(new ReplicaEffect.Delete(records));
+          records.forEach(this::markChanged);
+          clusterSet.onDeleted(records);
         }
-    }
-
-    private boolean isNeighbourInfoStale(Subject node) {
-        var known = neighbours.live().get(node);
-        return node.equals(self.subject()) || (known != null && !known.equals(neighbourInfo(node)));
-    }
-
-    private Gossip.NeighbourInfo neighbourInfo(Subject node) {
-        var grant = view.nodeGrant(node);
-        return grant == null
-                ? new Gossip.NeighbourInfo("", GossipRateLimitTier.EDGE)
-                : new Gossip.NeighbourInfo(grant.site(), GossipRateLimitTier.of(grant));
-    }
-
-    /** Publishes the node's own records if they may have changed. */
-    private void writeOwn(Instant now, RandomGenerator random) {
-        if (!ownRecordsDirty) {
-            return;
+        case Gossip.CorruptionDetected(var scopes) -> {
+          // The node's own records may be among the lost records.
+          ownRecordsDirty = true;
+          podAddresses.invalidate();
+          clusterSet.onCorruption(scopes);
         }
-        ownRecordsDirty = false;
-        if (isRemoved()) {
-            return; // no node would accept the records
+        case Gossip.Send(var to, var message) -> send(to, message);
+        case Gossip.InputRejected(var from, var cause, var detail) ->
+            effects.reject(from.toString(), cause, detail);
+        case Gossip.OwnVersionConflict(_, var version) -> {
+          own.raiseAbove(version); // records signed in the meantime must not reuse a
+          // version
+          duplicateKeyGuard.seen(version);
         }
-        write(localRecords.payloads(records()), now, random);
-        if (write(localRecords.endpoint(view, records(), underlay), now, random)) {
-            announce();
-        }
+      }
     }
+  }
 
-    private boolean write(List<SignedRecord> records, Instant now, RandomGenerator random) {
-        if (records.isEmpty() || duplicateKeyGuard.isDuplicateDetected()) {
-            return false;
-        }
-        gossip(new Gossip.RecordsPublished(records), now, random);
-        return true;
+  private void markChanged(SignedRecord record) {
+    if (record.type().isPolicy() && !record.scope().spansClusters()) {
+      policies.markChanged(record);
+      if (record.writer().equals(self.signer().key())) {
+        podAddresses.invalidate(); // it may be a record from before the disk was lost
+      }
+    } else if (record.scope().isServiceShard()) {
+      services.markChanged(record);
+    } else if (record.scope() instanceof Scope.OfExports) {
+      clusterSet.markExportChanged(record);
+    } else {
+      changed.add(record.scope());
     }
+  }
 
-    /**
-     * Passes an input to gossip, translates the resulting effects, and tracks the scopes that
-     * changed.
-     */
-    private void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
-        for (var effect : gossip.on(input, now, random)) {
-            switch (effect) {
-                case Gossip.RecordsStored(var records) -> {
-                    effects.add(new ReplicaEffect.Store(records));
-                    records.forEach(this::markChanged);
-                    clusterSet.onStored(
-                            records, input instanceof Gossip.MessageReceived, now, random);
-                }
-                case Gossip.RecordsDropped(var records) -> {
-                    effects.add(new ReplicaEffect.Delete(records));
-                    records.forEach(this::markChanged);
-                    clusterSet.onDeleted(records);
-                }
-                case Gossip.CorruptionDetected(var scopes) -> {
-                    // The node's own records may be among the lost records.
-                    ownRecordsDirty = true;
-                    podAddresses.invalidate();
-                    clusterSet.onCorruption(scopes);
-                }
-                case Gossip.Send(var to, var message) -> send(to, message);
-                case Gossip.InputRejected(var from, var cause, var detail) ->
-                        effects.reject(from.toString(), cause, detail);
-                case Gossip.OwnVersionConflict(_, var version) -> {
-                    own.raiseAbove(version); // records signed in the meantime must not reuse a
-                    // version
-                    duplicateKeyGuard.seen(version);
-                }
-            }
-        }
+  private void send(Subject to, GossipMessage message) {
+    var grant = view.nodeGrant(to);
+    if (grant != null) {
+      var datagram = effects.sign(message);
+      effects.add(new ReplicaEffect.Send(grant.fabricAddress(), datagram));
     }
+  }
 
-    private void markChanged(SignedRecord record) {
-        if (record.type().isPolicy() && !record.scope().spansClusters()) {
-            policies.markChanged(record);
-            if (record.writer().equals(self.signer().key())) {
-                podAddresses.invalidate(); // it may be a record from before the disk was lost
-            }
-        } else if (record.scope().isServiceShard()) {
-            services.markChanged(record);
-        } else if (record.scope() instanceof Scope.OfExports) {
-            clusterSet.markExportChanged(record);
-        } else {
-            changed.add(record.scope());
-        }
+  private void announce() {
+    var ownScope =
+        records()
+            .matching(
+                new Scope.OfNode(self.subject()),
+                entry -> !new RecordType(entry.type()).isPolicy());
+    var announcement = LanAnnouncementCodec.of(ownScope, view);
+    if (announcement != null) {
+      effects.add(new ReplicaEffect.AnnounceOnLan(announcement));
     }
+  }
 
-    private void send(Subject to, GossipMessage message) {
-        var grant = view.nodeGrant(to);
-        if (grant != null) {
-            var datagram = effects.sign(message);
-            effects.add(new ReplicaEffect.Send(grant.fabricAddress(), datagram));
-        }
+  /**
+   * Recomputes the view from the changed scopes, then updates subscriptions, quotas and ACLs, and
+   * deletes garbage records.
+   */
+  private void updateView(Instant now, RandomGenerator random) {
+    clusterSet.update(now, random); // the view that was restored from disk
+    var initial = view;
+    while (!changed.isEmpty()) {
+      var before = view;
+      var stored = new TreeMap<Scope, List<DecodedRecord>>();
+      changed.forEach(scope -> stored.put(scope, decodedRecords(scope)));
+      changed.clear();
+      view = view.update(stored);
+      ownRecordsDirty = true;
+      gossip(new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())), now, random);
+      deleteGarbage(
+          GarbageRecordFinder.since(before, stored.keySet(), records(), view), now, random);
+      clusterSet.update(now, random);
     }
+    gossip(new Gossip.QuotasChanged(this::quota), now, random);
+    gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
+    if (neighbours.live().isEmpty()
+        || view.grants().changedKeys(initial.grants()).stream()
+            .anyMatch(this::isNeighbourInfoStale)) {
+      updateNeighbours(now, random);
+    }
+    effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
+  }
 
-    private void announce() {
-        var ownScope =
-                records()
-                        .matching(
-                                new Scope.OfNode(self.subject()),
-                                entry -> !new RecordType(entry.type()).isPolicy());
-        var announcement = LanAnnouncementCodec.of(ownScope, view);
-        if (announcement != null) {
-            effects.add(new ReplicaEffect.AnnounceOnLan(announcement));
-        }
+  /**
+   * Returns the decoded records of a scope. If a record has become corrupt on disk, the copy in the
+   * current view is used until the record has been fetched again.
+   */
+  private List<DecodedRecord> decodedRecords(Scope scope) {
+    var decodedRecords = new ArrayList<>(records().decodedForView(scope));
+    var lost = records().losses(scope);
+    if (!lost.isEmpty()) {
+      view.stored(scope).stream()
+          .filter(decoded ->
+              decoded.header().version().equals(lost.get(Sha256.of(decoded.header().slot())))
+                  && !decodedRecords.contains(decoded))
+          .forEach(decodedRecords::add);
     }
+    return decodedRecords;
+  }
 
-    /**
-     * Recomputes the view from the changed scopes, then updates subscriptions, quotas and ACLs, and
-     * deletes garbage records.
-     */
-    private void updateView(Instant now, RandomGenerator random) {
-        clusterSet.update(now, random); // the view that was restored from disk
-        var initial = view;
-        while (!changed.isEmpty()) {
-            var before = view;
-            var stored = new TreeMap<Scope, List<DecodedRecord>>();
-            changed.forEach(scope -> stored.put(scope, decodedRecords(scope)));
-            changed.clear();
-            view = view.update(stored);
-            ownRecordsDirty = true;
-            gossip(
-                    new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())),
-                    now,
-                    random);
-            deleteGarbage(
-                    GarbageRecordFinder.since(before, stored.keySet(), records(), view),
-                    now,
-                    random);
-            clusterSet.update(now, random);
-        }
-        gossip(new Gossip.QuotasChanged(this::quota), now, random);
-        gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
-        if (neighbours.live().isEmpty()
-                || view.grants().changedKeys(initial.grants()).stream()
-                        .anyMatch(this::isNeighbourInfoStale)) {
-            updateNeighbours(now, random);
-        }
-        effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
+  private @Nullable RecordQuota quota(RecordPublicKey writer) {
+    if (writer.equals(self.root()) || view.isAuthority(writer)) {
+      return RecordQuota.AUTHORITY;
     }
+    var node = view.writerOf(writer);
+    var grant = view.nodeGrant(node);
+    if (grant == null) {
+      return null;
+    }
+    int nodes = view.grants().size();
+    return switch (GossipRateLimitTier.of(grant)) {
+      case EDGE, AGENT -> RecordQuota.NODE;
+      case CONNECTOR ->
+          neighbourInfo(self.subject()).isConnectorOrAuthority()
+              ? RecordQuota.betweenCloudNodes(nodes)
+              : RecordQuota.forCloudNode(nodes);
+      case AUTHORITY -> RecordQuota.forCloudNode(nodes);
+    };
+  }
 
-    /**
-     * Returns the decoded records of a scope. If a record has become corrupt on disk, the copy in
-     * the current view is used until the record has been fetched again.
-     */
-    private List<DecodedRecord> decodedRecords(Scope scope) {
-        var decodedRecords = new ArrayList<>(records().decodedForView(scope));
-        var lost = records().losses(scope);
-        if (!lost.isEmpty()) {
-            view.stored(scope).stream()
-                    .filter(decoded ->
-                            decoded.header()
-                                            .version()
-                                            .equals(lost.get(Sha256.of(decoded.header().slot())))
-                                    && !decodedRecords.contains(decoded))
-                    .forEach(decodedRecords::add);
-        }
-        return decodedRecords;
-    }
+  /** Returns whether a record is garbage or is a revocation that must be deferred. */
+  private boolean isGarbage(SignedRecord record) {
+    return view.isGarbage(record)
+        || (record.scope().spansClusters() && !clusterSet.accepts(record))
+        || (!fromTrustedSource && handover.shouldDefer(record, view, reachable));
+  }
 
-    private @Nullable RecordQuota quota(RecordPublicKey writer) {
-        if (writer.equals(self.root()) || view.isAuthority(writer)) {
-            return RecordQuota.AUTHORITY;
-        }
-        var node = view.writerOf(writer);
-        var grant = view.nodeGrant(node);
-        if (grant == null) {
-            return null;
-        }
-        int nodes = view.grants().size();
-        return switch (GossipRateLimitTier.of(grant)) {
-            case EDGE, AGENT -> RecordQuota.NODE;
-            case CONNECTOR ->
-                    neighbourInfo(self.subject()).isConnectorOrAuthority()
-                            ? RecordQuota.betweenCloudNodes(nodes)
-                            : RecordQuota.forCloudNode(nodes);
-            case AUTHORITY -> RecordQuota.forCloudNode(nodes);
-        };
-    }
+  private boolean hasValidSignature(SignedRecord record) {
+    return verifier.verify(record);
+  }
 
-    /** Returns whether a record is garbage or is a revocation that must be deferred. */
-    private boolean isGarbage(SignedRecord record) {
-        return view.isGarbage(record)
-                || (record.scope().spansClusters() && !clusterSet.accepts(record))
-                || (!fromTrustedSource && handover.shouldDefer(record, view, reachable));
-    }
-
-    private boolean hasValidSignature(SignedRecord record) {
-        return verifier.verify(record);
-    }
-
-    /**
-     * Returns the higher of the reserved version and the highest stored version, in case the
-     * reservation on disk is out of date.
-     */
-    private RecordVersion highest(IndexedRecordSet stored, RecordVersion reserved) {
-        var known = stored.highestVersion(self.signer().key());
-        return known == null || known.compareTo(reserved) < 0 ? reserved : known;
-    }
+  /**
+   * Returns the higher of the reserved version and the highest stored version, in case the
+   * reservation on disk is out of date.
+   */
+  private RecordVersion highest(IndexedRecordSet stored, RecordVersion reserved) {
+    var known = stored.highestVersion(self.signer().key());
+    return known == null || known.compareTo(reserved) < 0 ? reserved : known;
+  }
 }

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 
 /** Counts the datagrams and records rejected since the node started, by reason. */
 final class RejectionCounts {
-    private final EnumMap<RejectionReason, Long> counts = new EnumMap<>(RejectionReason.class);
+  private final EnumMap<RejectionReason, Long> counts = new EnumMap<>(RejectionReason.class);
 
-    void add(RejectionReason cause, long times) {
-        counts.merge(cause, times, Long::sum);
-    }
+  void add(RejectionReason cause, long times) {
+    counts.merge(cause, times, Long::sum);
+  }
 
-    /** Returns a copy of the counts. Reasons that never occurred are omitted. */
-    SortedMap<RejectionReason, Long> all() {
-        return Collections.unmodifiableSortedMap(new TreeMap<>(counts));
-    }
+  /** Returns a copy of the counts. Reasons that never occurred are omitted. */
+  SortedMap<RejectionReason, Long> all() {
+    return Collections.unmodifiableSortedMap(new TreeMap<>(counts));
+  }
 }

@@ -17,65 +17,65 @@ import org.jspecify.annotations.Nullable;
 
 /** An action that the caller of a {@link RecordReplica} must perform. */
 public sealed interface ReplicaEffect {
-    /**
-     * Persists the highest record version that this node may use, so that no version is reused
-     * after a crash. This must complete before any later effect is executed.
-     */
-    record ReserveVersions(RecordVersion upTo) implements ReplicaEffect {}
+  /**
+   * Persists the highest record version that this node may use, so that no version is reused after
+   * a crash. This must complete before any later effect is executed.
+   */
+  record ReserveVersions(RecordVersion upTo) implements ReplicaEffect {}
 
-    /** Persists newly accepted records. This must complete before anything is sent. */
-    record Store(List<SignedRecord> records) implements ReplicaEffect {}
+  /** Persists newly accepted records. This must complete before anything is sent. */
+  record Store(List<SignedRecord> records) implements ReplicaEffect {}
 
-    /** Deletes records from storage. */
-    record Delete(List<SignedRecord> records) implements ReplicaEffect {}
+  /** Deletes records from storage. */
+  record Delete(List<SignedRecord> records) implements ReplicaEffect {}
 
-    /** Sends a datagram to a fabric address. */
-    record Send(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+  /** Sends a datagram to a fabric address. */
+  record Send(IpAddress to, Bytes datagram) implements ReplicaEffect {}
 
-    /** Sends a datagram from this connector's control address to that of a remote connector. */
-    record SendToRemoteCluster(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+  /** Sends a datagram from this connector's control address to that of a remote connector. */
+  record SendToRemoteCluster(IpAddress to, Bytes datagram) implements ReplicaEffect {}
 
-    /**
-     * Closes the socket for gossip between clusters, and opens a new socket unless the address is
-     * null. An address is provided only after a remote connector has become reachable, so the host
-     * already has the address.
-     */
-    record BindControlAddress(@Nullable IpAddress address) implements ReplicaEffect {}
+  /**
+   * Closes the socket for gossip between clusters, and opens a new socket unless the address is
+   * null. An address is provided only after a remote connector has become reachable, so the host
+   * already has the address.
+   */
+  record BindControlAddress(@Nullable IpAddress address) implements ReplicaEffect {}
 
-    /** Broadcasts this node's announcement on the LAN. */
-    record AnnounceOnLan(Bytes announcement) implements ReplicaEffect {}
+  /** Broadcasts this node's announcement on the LAN. */
+  record AnnounceOnLan(Bytes announcement) implements ReplicaEffect {}
 
-    /** Provides the new view after the stored records changed. */
-    record ViewUpdated(View view) implements ReplicaEffect {}
+  /** Provides the new view after the stored records changed. */
+  record ViewUpdated(View view) implements ReplicaEffect {}
 
-    /** Provides the new set of trusted services. */
-    record ServicesUpdated(TrustedServices services) implements ReplicaEffect {}
+  /** Provides the new set of trusted services. */
+  record ServicesUpdated(TrustedServices services) implements ReplicaEffect {}
 
-    /** Provides the new network policies and pods. The first input always produces this effect. */
-    record PoliciesUpdated(TrustedPolicies policies) implements ReplicaEffect {}
+  /** Provides the new network policies and pods. The first input always produces this effect. */
+  record PoliciesUpdated(TrustedPolicies policies) implements ReplicaEffect {}
 
-    /**
-     * Updates the saved copy of the last complete policy snapshot, which is separate from the
-     * record store. This must complete before the effects of the next input are executed.
-     *
-     * @param added the records to save first
-     * @param removed the hashes of the records to delete afterwards
-     */
-    record SavePolicySnapshot(List<SignedRecord> added, List<Bytes> removed)
-            implements ReplicaEffect {}
+  /**
+   * Updates the saved copy of the last complete policy snapshot, which is separate from the record
+   * store. This must complete before the effects of the next input are executed.
+   *
+   * @param added the records to save first
+   * @param removed the hashes of the records to delete afterwards
+   */
+  record SavePolicySnapshot(List<SignedRecord> added, List<Bytes> removed)
+      implements ReplicaEffect {}
 
-    /** Provides the new set of Services that the clusters of the cluster set export. */
-    record ExportsUpdated(TrustedExports exports) implements ReplicaEffect {}
+  /** Provides the new set of Services that the clusters of the cluster set export. */
+  record ExportsUpdated(TrustedExports exports) implements ReplicaEffect {}
 
-    /** Signals that a received datagram or record was rejected. */
-    record Rejected(String from, RejectionReason cause, String detail) implements ReplicaEffect {}
+  /** Signals that a received datagram or record was rejected. */
+  record Rejected(String from, RejectionReason cause, String detail) implements ReplicaEffect {}
 
-    /**
-     * Signals that another running node uses this node's key, and that this node has stopped
-     * publishing records.
-     */
-    record DuplicateIdentity(RecordVersion seen) implements ReplicaEffect {}
+  /**
+   * Signals that another running node uses this node's key, and that this node has stopped
+   * publishing records.
+   */
+  record DuplicateIdentity(RecordVersion seen) implements ReplicaEffect {}
 
-    /** Signals that a peer has stopped using its direct path to this node. */
-    record PeerFellBackToRelay(Subject peer) implements ReplicaEffect {}
+  /** Signals that a peer has stopped using its direct path to this node. */
+  record PeerFellBackToRelay(Subject peer) implements ReplicaEffect {}
 }

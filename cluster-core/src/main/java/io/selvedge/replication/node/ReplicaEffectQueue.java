@@ -19,72 +19,71 @@ import java.util.SortedMap;
  * datagrams to send. Not thread-safe.
  */
 final class ReplicaEffectQueue {
-    private static final int SIGNED_CACHE_SIZE = 64;
+  private static final int SIGNED_CACHE_SIZE = 64;
 
-    private final Signer signer;
-    private final RejectionCounts rejections = new RejectionCounts();
-    private final List<ReplicaEffect> effects = new ArrayList<>();
-    private final BoundedCache<GossipMessage, Bytes> signed = new BoundedCache<>(SIGNED_CACHE_SIZE);
+  private final Signer signer;
+  private final RejectionCounts rejections = new RejectionCounts();
+  private final List<ReplicaEffect> effects = new ArrayList<>();
+  private final BoundedCache<GossipMessage, Bytes> signed = new BoundedCache<>(SIGNED_CACHE_SIZE);
 
-    /**
-     * The datagrams signed for the current input, cached because a cloud node pushes the same
-     * message to hundreds of peers.
-     */
-    private final Map<GossipMessage, Bytes> signedThisInput = new HashMap<>();
+  /**
+   * The datagrams signed for the current input, cached because a cloud node pushes the same message
+   * to hundreds of peers.
+   */
+  private final Map<GossipMessage, Bytes> signedThisInput = new HashMap<>();
 
-    ReplicaEffectQueue(Signer signer) {
-        this.signer = signer;
+  ReplicaEffectQueue(Signer signer) {
+    this.signer = signer;
+  }
+
+  void add(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)) {
+      rejections.add(cause, 1);
     }
+    effects.add(effect);
+  }
 
-    void add(ReplicaEffect effect) {
-        if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)) {
-            rejections.add(cause, 1);
-        }
-        effects.add(effect);
-    }
+  void reject(String from, RejectionReason cause, String detail) {
+    add(new ReplicaEffect.Rejected(from, cause, detail));
+  }
 
-    void reject(String from, RejectionReason cause, String detail) {
-        add(new ReplicaEffect.Rejected(from, cause, detail));
-    }
+  /** Counts rejections without an effect, so that a flood does not fill the log. */
+  void countRejections(RejectionReason cause, int count) {
+    rejections.add(cause, count);
+  }
 
-    /** Counts rejections without an effect, so that a flood does not fill the log. */
-    void countRejections(RejectionReason cause, int count) {
-        rejections.add(cause, count);
-    }
+  /** Returns whether the current input has caused a rejection for the given reason. */
+  boolean hasRejected(RejectionReason reason) {
+    return effects.stream()
+        .anyMatch(
+            each -> each instanceof ReplicaEffect.Rejected(_, var cause, _) && cause == reason);
+  }
 
-    /** Returns whether the current input has caused a rejection for the given reason. */
-    boolean hasRejected(RejectionReason reason) {
-        return effects.stream()
-                .anyMatch(each ->
-                        each instanceof ReplicaEffect.Rejected(_, var cause, _) && cause == reason);
-    }
+  /** Returns the number of rejections since startup by reason. */
+  SortedMap<RejectionReason, Long> rejections() {
+    return rejections.all();
+  }
 
-    /** Returns the number of rejections since startup by reason. */
-    SortedMap<RejectionReason, Long> rejections() {
-        return rejections.all();
-    }
+  /**
+   * Returns the signed datagram for a message, cached if possible. An idle node repeats the same
+   * messages, and signing takes about 1 ms on an edge.
+   */
+  Bytes sign(GossipMessage message) {
+    return switch (message) {
+      case GossipMessage.Summary _,
+          GossipMessage.SummaryMatched _,
+          GossipMessage.RelayFallbackNotice _ ->
+          signed.get(message, body -> SignedDatagram.sign(signer, body));
+      default ->
+          signedThisInput.computeIfAbsent(message, body -> SignedDatagram.sign(signer, body));
+    };
+  }
 
-    /**
-     * Returns the signed datagram for a message, cached if possible. An idle node repeats the same
-     * messages, and signing takes about 1 ms on an edge.
-     */
-    Bytes sign(GossipMessage message) {
-        return switch (message) {
-            case GossipMessage.Summary _,
-                    GossipMessage.SummaryMatched _,
-                    GossipMessage.RelayFallbackNotice _ ->
-                    signed.get(message, body -> SignedDatagram.sign(signer, body));
-            default ->
-                    signedThisInput.computeIfAbsent(
-                            message, body -> SignedDatagram.sign(signer, body));
-        };
-    }
-
-    /** Removes and returns the effects of the current input. */
-    List<ReplicaEffect> drain() {
-        var drained = List.copyOf(effects);
-        effects.clear();
-        signedThisInput.clear();
-        return drained;
-    }
+  /** Removes and returns the effects of the current input. */
+  List<ReplicaEffect> drain() {
+    var drained = List.copyOf(effects);
+    effects.clear();
+    signedThisInput.clear();
+    return drained;
+  }
 }

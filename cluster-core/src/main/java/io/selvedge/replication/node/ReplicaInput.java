@@ -20,75 +20,73 @@ import java.util.TreeSet;
 
 /** An event for a {@link RecordReplica} to process. */
 public sealed interface ReplicaInput {
-    /** Signals that one {@link GossipSettings#tick} interval has elapsed. */
-    record Tick() implements ReplicaInput {}
+  /** Signals that one {@link GossipSettings#tick} interval has elapsed. */
+  record Tick() implements ReplicaInput {}
 
-    /** Delivers a datagram received from a fabric address. */
-    record Datagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
+  /** Delivers a datagram received from a fabric address. */
+  record Datagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
 
-    /** Signals that datagrams were dropped unread because the receive queue was full. */
-    record QueueOverflowed(int datagrams) implements ReplicaInput {}
+  /** Signals that datagrams were dropped unread because the receive queue was full. */
+  record QueueOverflowed(int datagrams) implements ReplicaInput {}
 
-    /** Delivers an unverified announcement received on the LAN. */
-    record AnnouncementReceived(Bytes announcement) implements ReplicaInput {}
+  /** Delivers an unverified announcement received on the LAN. */
+  record AnnouncementReceived(Bytes announcement) implements ReplicaInput {}
 
-    /** Sets the peers that are currently reachable. */
-    record ReachablePeersChanged(SortedSet<Subject> peers) implements ReplicaInput {
-        public ReachablePeersChanged {
-            peers = new TreeSet<>(peers);
-        }
+  /** Sets the peers that are currently reachable. */
+  record ReachablePeersChanged(SortedSet<Subject> peers) implements ReplicaInput {
+    public ReachablePeersChanged {
+      peers = new TreeSet<>(peers);
     }
+  }
 
-    /** Provides the source addresses that a connector observes for its peers. */
-    record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements ReplicaInput {
-        public EndpointsObserved {
-            peers = new TreeMap<>(peers);
-        }
+  /** Provides the source addresses that a connector observes for its peers. */
+  record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements ReplicaInput {
+    public EndpointsObserved {
+      peers = new TreeMap<>(peers);
     }
+  }
 
-    /** Sets the host's underlay addresses, which exclude the addresses that Selvedge manages. */
-    record UnderlayChanged(List<IpAddress> addresses) implements ReplicaInput {
-        public UnderlayChanged {
-            addresses = List.copyOf(addresses);
-        }
+  /** Sets the host's underlay addresses, which exclude the addresses that Selvedge manages. */
+  record UnderlayChanged(List<IpAddress> addresses) implements ReplicaInput {
+    public UnderlayChanged {
+      addresses = List.copyOf(addresses);
     }
+  }
 
-    /**
-     * Provides a payload that this node should publish about itself, such as its {@link
-     * io.selvedge.model.LocalServicePods}.
-     */
-    record LocalRecordChanged(Payload payload) implements ReplicaInput {}
+  /**
+   * Provides a payload that this node should publish about itself, such as its {@link
+   * io.selvedge.model.LocalServicePods}.
+   */
+  record LocalRecordChanged(Payload payload) implements ReplicaInput {}
 
-    /**
-     * Sets all Services that this connector exports. Only the differences from the stored records
-     * are published. Until the first such input, the exports of an earlier run stay in effect.
-     *
-     * @param parts all exports; unchanged exports are shared with the previous snapshot
-     */
-    record ExportsChanged(TrustedServices parts) implements ReplicaInput {}
+  /**
+   * Sets all Services that this connector exports. Only the differences from the stored records are
+   * published. Until the first such input, the exports of an earlier run stay in effect.
+   *
+   * @param parts all exports; unchanged exports are shared with the previous snapshot
+   */
+  record ExportsChanged(TrustedServices parts) implements ReplicaInput {}
 
-    /** Sets the control addresses of the remote connectors that are currently reachable. */
-    record RemoteConnectorsChanged(Set<IpAddress> reachable) implements ReplicaInput {
-        public RemoteConnectorsChanged {
-            reachable = Set.copyOf(reachable);
-        }
+  /** Sets the control addresses of the remote connectors that are currently reachable. */
+  record RemoteConnectorsChanged(Set<IpAddress> reachable) implements ReplicaInput {
+    public RemoteConnectorsChanged {
+      reachable = Set.copyOf(reachable);
     }
+  }
 
-    /** Delivers a datagram that arrived at this connector's control address. */
-    record RemoteClusterDatagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
+  /** Delivers a datagram that arrived at this connector's control address. */
+  record RemoteClusterDatagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
 
-    /**
-     * Delivers records from a trusted source: the node's enrollment or an authority in the same
-     * process.
-     */
-    record RecordsPublished(Collection<SignedRecord> records) implements ReplicaInput {
-        public RecordsPublished {
-            records = List.copyOf(records);
-        }
+  /**
+   * Delivers records from a trusted source: the node's enrollment or an authority in the same
+   * process.
+   */
+  record RecordsPublished(Collection<SignedRecord> records) implements ReplicaInput {
+    public RecordsPublished {
+      records = List.copyOf(records);
     }
+  }
 
-    /**
-     * Signals that this node has stopped using its direct path to a peer, which must be notified.
-     */
-    record FellBackToRelay(Subject peer) implements ReplicaInput {}
+  /** Signals that this node has stopped using its direct path to a peer, which must be notified. */
+  record FellBackToRelay(Subject peer) implements ReplicaInput {}
 }

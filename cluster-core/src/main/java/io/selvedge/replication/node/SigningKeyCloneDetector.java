@@ -16,57 +16,57 @@ import org.jspecify.annotations.Nullable;
  * jumps have no effect.
  */
 final class SigningKeyCloneDetector {
-    static final int MAX_ATTEMPTS = 3;
+  static final int MAX_ATTEMPTS = 3;
 
-    /** The number of ticks without a conflict after which the attempt counter is reset. */
-    static final int RESET_TICKS = 1_200;
+  /** The number of ticks without a conflict after which the attempt counter is reset. */
+  static final int RESET_TICKS = 1_200;
 
-    private @Nullable RecordVersion seen;
-    private int attempts;
-    private long tick;
-    private long due;
-    private long resetAt;
+  private @Nullable RecordVersion seen;
+  private int attempts;
+  private long tick;
+  private long due;
+  private long resetAt;
 
-    /** The action that the node must take after a tick. */
-    sealed interface Action {}
+  /** The action that the node must take after a tick. */
+  sealed interface Action {}
 
-    record Wait() implements Action {}
+  record Wait() implements Action {}
 
-    record Republish(RecordVersion seen) implements Action {}
+  record Republish(RecordVersion seen) implements Action {}
 
-    record StopPublishing(RecordVersion seen) implements Action {}
+  record StopPublishing(RecordVersion seen) implements Action {}
 
-    void seen(RecordVersion version) {
-        if (seen == null) {
-            due = tick + Backoff.delayAfter(2, attempts, Long.MAX_VALUE);
-        }
-        if (seen == null || version.compareTo(seen) > 0) {
-            seen = version;
-        }
-        resetAt = tick + RESET_TICKS;
+  void seen(RecordVersion version) {
+    if (seen == null) {
+      due = tick + Backoff.delayAfter(2, attempts, Long.MAX_VALUE);
     }
-
-    /** Returns whether this node has stopped publishing because another node uses its key. */
-    boolean isDuplicateDetected() {
-        return attempts > MAX_ATTEMPTS;
+    if (seen == null || version.compareTo(seen) > 0) {
+      seen = version;
     }
+    resetAt = tick + RESET_TICKS;
+  }
 
-    Action tick() {
-        tick++;
-        if (tick >= resetAt && seen == null && !isDuplicateDetected()) {
-            attempts = 0;
-        }
-        var conflict = seen;
-        if (conflict == null || tick < due) {
-            return new Wait();
-        }
-        seen = null;
-        if (attempts < MAX_ATTEMPTS) {
-            attempts++;
-            return new Republish(conflict);
-        }
-        boolean firstDetection = !isDuplicateDetected();
-        attempts = MAX_ATTEMPTS + 1;
-        return firstDetection ? new StopPublishing(conflict) : new Wait();
+  /** Returns whether this node has stopped publishing because another node uses its key. */
+  boolean isDuplicateDetected() {
+    return attempts > MAX_ATTEMPTS;
+  }
+
+  Action tick() {
+    tick++;
+    if (tick >= resetAt && seen == null && !isDuplicateDetected()) {
+      attempts = 0;
     }
+    var conflict = seen;
+    if (conflict == null || tick < due) {
+      return new Wait();
+    }
+    seen = null;
+    if (attempts < MAX_ATTEMPTS) {
+      attempts++;
+      return new Republish(conflict);
+    }
+    boolean firstDetection = !isDuplicateDetected();
+    attempts = MAX_ATTEMPTS + 1;
+    return firstDetection ? new StopPublishing(conflict) : new Wait();
+  }
 }

@@ -36,289 +36,280 @@ import org.jspecify.annotations.Nullable;
  * Only the buckets whose digests changed are read.
  */
 final class PolicySnapshotReader {
-    /**
-     * The number of incomplete snapshots that are assembled at once. If only the latest were, a
-     * node whose buckets lag the index would make no progress during continuous changes.
-     */
-    private static final int MAX_TARGETS = 8;
+  /**
+   * The number of incomplete snapshots that are assembled at once. If only the latest were, a node
+   * whose buckets lag the index would make no progress during continuous changes.
+   */
+  private static final int MAX_TARGETS = 8;
 
-    private final String cluster;
-    private final Consumer<String> problems;
+  private final String cluster;
+  private final Consumer<String> problems;
 
-    private @Nullable Index current;
-    private @Nullable Snapshot snapshot;
-    private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
-    private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
-    private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
+  private @Nullable Index current;
+  private @Nullable Snapshot snapshot;
+  private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
+  private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
+  private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
 
-    /** The hashes of the records of the current snapshot, by bucket and part. */
-    private final Map<Integer, List<Bytes>> hashes = new HashMap<>();
+  /** The hashes of the records of the current snapshot, by bucket and part. */
+  private final Map<Integer, List<Bytes>> hashes = new HashMap<>();
 
-    /** The incomplete snapshots of the preferred writer, newest first. */
-    private final List<Index> targets = new ArrayList<>();
+  /** The incomplete snapshots of the preferred writer, newest first. */
+  private final List<Index> targets = new ArrayList<>();
 
-    /** The buckets that were read for those snapshots. */
-    private final Map<BucketId, Bucket> pending = new HashMap<>();
+  /** The buckets that were read for those snapshots. */
+  private final Map<BucketId, Bucket> pending = new HashMap<>();
 
-    private boolean updating;
-    private boolean indexChanged = true;
-    private final Set<Scope> changedScopes = new HashSet<>();
-    private final List<SignedRecord> added = new ArrayList<>();
-    private final Set<Bytes> removed = new LinkedHashSet<>();
+  private boolean updating;
+  private boolean indexChanged = true;
+  private final Set<Scope> changedScopes = new HashSet<>();
+  private final List<SignedRecord> added = new ArrayList<>();
+  private final Set<Bytes> removed = new LinkedHashSet<>();
 
-    private record Index(SignedRecord record, PolicySnapshotIndex payload) {
-        RecordPublicKey writer() {
-            return record.writer();
-        }
+  private record Index(SignedRecord record, PolicySnapshotIndex payload) {
+    RecordPublicKey writer() {
+      return record.writer();
     }
+  }
 
-    private record BucketId(RecordPublicKey writer, int number, PolicySnapshotIndex.Entry entry) {
-        boolean isIn(Index index) {
-            return index.writer().equals(writer)
-                    && entry.equals(index.payload().buckets().get(number));
-        }
+  private record BucketId(RecordPublicKey writer, int number, PolicySnapshotIndex.Entry entry) {
+    boolean isIn(Index index) {
+      return index.writer().equals(writer) && entry.equals(index.payload().buckets().get(number));
     }
+  }
 
-    private record Bucket(List<SignedRecord> records, PolicySnapshotBucket.Content content) {}
+  private record Bucket(List<SignedRecord> records, PolicySnapshotBucket.Content content) {}
 
-    PolicySnapshotReader(String cluster, Consumer<String> problems) {
-        this.cluster = cluster;
-        this.problems = problems;
+  PolicySnapshotReader(String cluster, Consumer<String> problems) {
+    this.cluster = cluster;
+    this.problems = problems;
+  }
+
+  @Nullable Snapshot snapshot() {
+    return snapshot;
+  }
+
+  boolean isUpdating() {
+    return updating;
+  }
+
+  void markIndexChanged() {
+    indexChanged = true;
+  }
+
+  void markBucketChanged(Scope scope) {
+    changedScopes.add(scope);
+  }
+
+  /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
+  void restore(List<SignedRecord> saved, View view) {
+    var records = new IndexedRecordSet(saved);
+    var writers = saved.stream().map(each -> each.writer()).distinct();
+    adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
+    saved.forEach(each -> removed.add(each.hash()));
+    added.forEach(each -> removed.remove(each.hash()));
+    added.clear();
+  }
+
+  void read(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
+    if (indexChanged) {
+      selectTarget(stored, authorities);
+      changedScopes.addAll(Scope.OfService.SHARDS);
+      indexChanged = false;
     }
-
-    @Nullable Snapshot snapshot() {
-        return snapshot;
+    if (changedScopes.isEmpty()) {
+      return;
     }
-
-    boolean isUpdating() {
-        return updating;
+    for (int i = 0; i < targets.size(); i++) {
+      if (tryAdopt(stored, targets.get(i), changedScopes::contains)) {
+        targets.subList(i, targets.size()).clear();
+        updating = !targets.isEmpty();
+        // A newer target may need a stored bucket that differs from the adopted bucket.
+        indexChanged = updating;
+      }
     }
-
-    void markIndexChanged() {
-        indexChanged = true;
+    if (current == null && updating) {
+      adoptFirstComplete(stored, authorities.stream().filter(key -> !isPreferred(key)).toList());
     }
+    changedScopes.clear();
+    pending.keySet().removeIf(id -> targets.stream().noneMatch(id::isIn));
+  }
 
-    void markBucketChanged(Scope scope) {
-        changedScopes.add(scope);
+  private boolean isPreferred(RecordPublicKey writer) {
+    return !targets.isEmpty() && targets.getFirst().writer().equals(writer);
+  }
+
+  /** Returns the difference between the saved records and those of the current snapshot. */
+  TrustedPolicyReader.@Nullable SnapshotChange drainUnsaved() {
+    if (added.isEmpty() && removed.isEmpty()) {
+      return null;
     }
+    var change = new TrustedPolicyReader.SnapshotChange(List.copyOf(added), List.copyOf(removed));
+    added.clear();
+    removed.clear();
+    return change;
+  }
 
-    /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
-    void restore(List<SignedRecord> saved, View view) {
-        var records = new IndexedRecordSet(saved);
-        var writers = saved.stream().map(each -> each.writer()).distinct();
-        adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
-        saved.forEach(each -> removed.add(each.hash()));
-        added.forEach(each -> removed.remove(each.hash()));
-        added.clear();
+  private void selectTarget(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
+    var writer =
+        authorities.stream()
+            .filter(key -> !stored.records(indexSlot(key)).isEmpty())
+            .findFirst()
+            .orElse(null);
+    var index = writer == null ? null : index(stored, writer);
+    if (index == null || !isNew(index)) {
+      targets.clear();
+      updating = writer != null && index == null;
+      return;
     }
-
-    void read(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
-        if (indexChanged) {
-            selectTarget(stored, authorities);
-            changedScopes.addAll(Scope.OfService.SHARDS);
-            indexChanged = false;
-        }
-        if (changedScopes.isEmpty()) {
-            return;
-        }
-        for (int i = 0; i < targets.size(); i++) {
-            if (tryAdopt(stored, targets.get(i), changedScopes::contains)) {
-                targets.subList(i, targets.size()).clear();
-                updating = !targets.isEmpty();
-                // A newer target may need a stored bucket that differs from the adopted bucket.
-                indexChanged = updating;
-            }
-        }
-        if (current == null && updating) {
-            adoptFirstComplete(
-                    stored, authorities.stream().filter(key -> !isPreferred(key)).toList());
-        }
-        changedScopes.clear();
-        pending.keySet().removeIf(id -> targets.stream().noneMatch(id::isIn));
+    targets.removeIf(each -> !each.writer().equals(writer) || each.record().equals(index.record()));
+    targets.addFirst(index);
+    if (targets.size() > MAX_TARGETS) {
+      targets.removeLast();
     }
+    updating = true;
+  }
 
-    private boolean isPreferred(RecordPublicKey writer) {
-        return !targets.isEmpty() && targets.getFirst().writer().equals(writer);
+  /** Returns false for an older index, such as the one from the enrollment after a data loss. */
+  private boolean isNew(Index index) {
+    return current == null
+        || !current.writer().equals(index.writer())
+        || index.record().version().compareTo(current.record().version()) > 0
+        || index.payload().publishedAt() > current.payload().publishedAt();
+  }
+
+  private RecordSlot indexSlot(RecordPublicKey writer) {
+    return new RecordSlot(
+        PolicySnapshotIndex.SCOPE,
+        RecordType.POLICY_INDEX,
+        PolicySnapshotIndex.subject(cluster),
+        writer);
+  }
+
+  private @Nullable Index index(IndexedRecordSet stored, RecordPublicKey writer) {
+    var records = stored.records(indexSlot(writer));
+    if (TrustedPolicyReader.payload(records) instanceof PolicySnapshotIndex index) {
+      return new Index(records.getFirst(), index);
     }
-
-    /** Returns the difference between the saved records and those of the current snapshot. */
-    TrustedPolicyReader.@Nullable SnapshotChange drainUnsaved() {
-        if (added.isEmpty() && removed.isEmpty()) {
-            return null;
-        }
-        var change =
-                new TrustedPolicyReader.SnapshotChange(List.copyOf(added), List.copyOf(removed));
-        added.clear();
-        removed.clear();
-        return change;
+    if (!records.isEmpty()) {
+      problems.accept("failed to decode " + records.getFirst());
     }
+    return null;
+  }
 
-    private void selectTarget(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
-        var writer =
-                authorities.stream()
-                        .filter(key -> !stored.records(indexSlot(key)).isEmpty())
-                        .findFirst()
-                        .orElse(null);
-        var index = writer == null ? null : index(stored, writer);
-        if (index == null || !isNew(index)) {
-            targets.clear();
-            updating = writer != null && index == null;
-            return;
-        }
-        targets.removeIf(
-                each -> !each.writer().equals(writer) || each.record().equals(index.record()));
-        targets.addFirst(index);
-        if (targets.size() > MAX_TARGETS) {
-            targets.removeLast();
-        }
-        updating = true;
+  private void adoptFirstComplete(IndexedRecordSet stored, List<RecordPublicKey> writers) {
+    for (var writer : writers) {
+      var index = index(stored, writer);
+      if (index != null && tryAdopt(stored, index, _ -> true)) {
+        return;
+      }
     }
+  }
 
-    /** Returns false for an older index, such as the one from the enrollment after a data loss. */
-    private boolean isNew(Index index) {
-        return current == null
-                || !current.writer().equals(index.writer())
-                || index.record().version().compareTo(current.record().version()) > 0
-                || index.payload().publishedAt() > current.payload().publishedAt();
+  private boolean tryAdopt(IndexedRecordSet stored, Index index, Predicate<Scope> changed) {
+    var inUse =
+        current != null && current.writer().equals(index.writer())
+            ? current.payload().buckets()
+            : Map.<Integer, PolicySnapshotIndex.Entry>of();
+    var replacements = new HashMap<Integer, Bucket>();
+    boolean complete = true;
+    for (var each : index.payload().buckets().entrySet()) {
+      int number = each.getKey();
+      var entry = each.getValue();
+      if (entry.equals(inUse.get(number))) {
+        continue;
+      }
+      var id = new BucketId(index.writer(), number, entry);
+      var bucket = pending.get(id);
+      if (bucket == null && changed.test(PolicySnapshotBucket.scope(number))) {
+        bucket = bucket(stored, index.writer(), number, entry);
+      }
+      if (bucket == null) {
+        complete = false;
+      } else {
+        pending.put(id, bucket);
+        replacements.put(number, bucket);
+      }
     }
-
-    private RecordSlot indexSlot(RecordPublicKey writer) {
-        return new RecordSlot(
-                PolicySnapshotIndex.SCOPE,
-                RecordType.POLICY_INDEX,
-                PolicySnapshotIndex.subject(cluster),
-                writer);
+    if (complete) {
+      adopt(index, replacements);
     }
+    return complete;
+  }
 
-    private @Nullable Index index(IndexedRecordSet stored, RecordPublicKey writer) {
-        var records = stored.records(indexSlot(writer));
-        if (TrustedPolicyReader.payload(records) instanceof PolicySnapshotIndex index) {
-            return new Index(records.getFirst(), index);
-        }
-        if (!records.isEmpty()) {
-            problems.accept("failed to decode " + records.getFirst());
-        }
+  private void adopt(Index index, Map<Integer, Bucket> replacements) {
+    var payload = index.payload();
+    for (int number : List.copyOf(hashes.keySet())) {
+      if (!payload.buckets().containsKey(number)) {
+        replace(number, PolicySnapshotBucket.Content.EMPTY, List.of());
+      }
+    }
+    replacements.forEach((number, bucket) -> replace(number, bucket.content(), bucket.records()));
+    if (current != null) {
+      removed.add(current.record().hash());
+    }
+    added.add(index.record());
+    removed.remove(index.record().hash());
+    current = index;
+    snapshot =
+        new Snapshot(
+            payload.enabled(),
+            payload.listsAllPods(),
+            payload.publishedAt(),
+            policies,
+            namespaces,
+            pods);
+  }
+
+  private void replace(
+      int number, PolicySnapshotBucket.Content content, List<SignedRecord> records) {
+    policies = policies.withBucket(number, content.policies());
+    namespaces = namespaces.withBucket(number, content.namespaces());
+    pods = pods.withBucket(number, content.pods());
+    removed.addAll(hashes.getOrDefault(number, List.of()));
+    hashes.remove(number);
+    if (!records.isEmpty()) {
+      hashes.put(number, records.stream().map(SignedRecord::hash).toList());
+      records.forEach(record -> removed.remove(record.hash()));
+      added.addAll(records);
+    }
+  }
+
+  /** Returns a bucket, or null if its stored parts do not have the expected content. */
+  private @Nullable Bucket bucket(
+      IndexedRecordSet stored,
+      RecordPublicKey writer,
+      int number,
+      PolicySnapshotIndex.Entry entry) {
+    var records = new ArrayList<SignedRecord>();
+    var pieces = new ArrayList<Bytes>();
+    for (int part = 0; part < entry.parts(); part++) {
+      var key = new PolicySnapshotBucket(number, part, Bytes.EMPTY);
+      var found =
+          stored.records(new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
+      if (!(TrustedPolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
         return null;
+      }
+      records.addAll(found);
+      pieces.add(payload.data());
     }
-
-    private void adoptFirstComplete(IndexedRecordSet stored, List<RecordPublicKey> writers) {
-        for (var writer : writers) {
-            var index = index(stored, writer);
-            if (index != null && tryAdopt(stored, index, _ -> true)) {
-                return;
-            }
-        }
+    var data = Bytes.concat(pieces).toArray();
+    if (!PolicySnapshotIndex.Entry.of(entry.parts(), data).equals(entry)) {
+      return null;
     }
-
-    private boolean tryAdopt(IndexedRecordSet stored, Index index, Predicate<Scope> changed) {
-        var inUse =
-                current != null && current.writer().equals(index.writer())
-                        ? current.payload().buckets()
-                        : Map.<Integer, PolicySnapshotIndex.Entry>of();
-        var replacements = new HashMap<Integer, Bucket>();
-        boolean complete = true;
-        for (var each : index.payload().buckets().entrySet()) {
-            int number = each.getKey();
-            var entry = each.getValue();
-            if (entry.equals(inUse.get(number))) {
-                continue;
-            }
-            var id = new BucketId(index.writer(), number, entry);
-            var bucket = pending.get(id);
-            if (bucket == null && changed.test(PolicySnapshotBucket.scope(number))) {
-                bucket = bucket(stored, index.writer(), number, entry);
-            }
-            if (bucket == null) {
-                complete = false;
-            } else {
-                pending.put(id, bucket);
-                replacements.put(number, bucket);
-            }
-        }
-        if (complete) {
-            adopt(index, replacements);
-        }
-        return complete;
+    try {
+      var content = PolicyRecordCodec.decode(data);
+      if (Stream.of(
+              content.policies().keySet(), content.namespaces().keySet(), content.pods().keySet())
+          .flatMap(Set::stream)
+          .allMatch(key -> PolicySnapshotBucket.bucketOf(key) == number)) {
+        return new Bucket(records, content);
+      }
+      problems.accept("policy bucket %d has an object of another bucket".formatted(number));
+    } catch (MalformedRecordException malformed) {
+      problems.accept(
+          "failed to decode policy bucket %d: %s".formatted(number, malformed.getMessage()));
     }
-
-    private void adopt(Index index, Map<Integer, Bucket> replacements) {
-        var payload = index.payload();
-        for (int number : List.copyOf(hashes.keySet())) {
-            if (!payload.buckets().containsKey(number)) {
-                replace(number, PolicySnapshotBucket.Content.EMPTY, List.of());
-            }
-        }
-        replacements.forEach(
-                (number, bucket) -> replace(number, bucket.content(), bucket.records()));
-        if (current != null) {
-            removed.add(current.record().hash());
-        }
-        added.add(index.record());
-        removed.remove(index.record().hash());
-        current = index;
-        snapshot =
-                new Snapshot(
-                        payload.enabled(),
-                        payload.listsAllPods(),
-                        payload.publishedAt(),
-                        policies,
-                        namespaces,
-                        pods);
-    }
-
-    private void replace(
-            int number, PolicySnapshotBucket.Content content, List<SignedRecord> records) {
-        policies = policies.withBucket(number, content.policies());
-        namespaces = namespaces.withBucket(number, content.namespaces());
-        pods = pods.withBucket(number, content.pods());
-        removed.addAll(hashes.getOrDefault(number, List.of()));
-        hashes.remove(number);
-        if (!records.isEmpty()) {
-            hashes.put(number, records.stream().map(SignedRecord::hash).toList());
-            records.forEach(record -> removed.remove(record.hash()));
-            added.addAll(records);
-        }
-    }
-
-    /** Returns a bucket, or null if its stored parts do not have the expected content. */
-    private @Nullable Bucket bucket(
-            IndexedRecordSet stored,
-            RecordPublicKey writer,
-            int number,
-            PolicySnapshotIndex.Entry entry) {
-        var records = new ArrayList<SignedRecord>();
-        var pieces = new ArrayList<Bytes>();
-        for (int part = 0; part < entry.parts(); part++) {
-            var key = new PolicySnapshotBucket(number, part, Bytes.EMPTY);
-            var found =
-                    stored.records(
-                            new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
-            if (!(TrustedPolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
-                return null;
-            }
-            records.addAll(found);
-            pieces.add(payload.data());
-        }
-        var data = Bytes.concat(pieces).toArray();
-        if (!PolicySnapshotIndex.Entry.of(entry.parts(), data).equals(entry)) {
-            return null;
-        }
-        try {
-            var content = PolicyRecordCodec.decode(data);
-            if (Stream.of(
-                            content.policies().keySet(),
-                            content.namespaces().keySet(),
-                            content.pods().keySet())
-                    .flatMap(Set::stream)
-                    .allMatch(key -> PolicySnapshotBucket.bucketOf(key) == number)) {
-                return new Bucket(records, content);
-            }
-            problems.accept("policy bucket %d has an object of another bucket".formatted(number));
-        } catch (MalformedRecordException malformed) {
-            problems.accept(
-                    "failed to decode policy bucket %d: %s"
-                            .formatted(number, malformed.getMessage()));
-        }
-        return null;
-    }
+    return null;
+  }
 }

@@ -24,114 +24,112 @@ import org.jspecify.annotations.Nullable;
  * the result for each pod, so a new selector is the only one evaluated for unchanged pods.
  */
 final class ReferencedCloudPodFilter {
-    private Set<PodSelector> selectors = Set.of();
-    private Map<String, CachedPodMatch> results = Map.of();
+  private Set<PodSelector> selectors = Set.of();
+  private Map<String, CachedPodMatch> results = Map.of();
 
-    /** The inputs of one pod's evaluation, and a selector that matched the pod, if any. */
-    private record CachedPodMatch(
-            PodIdentity pod,
-            @Nullable Map<String, String> namespace,
-            @Nullable PodSelector match) {}
+  /** The inputs of one pod's evaluation, and a selector that matched the pod, if any. */
+  private record CachedPodMatch(
+      PodIdentity pod, @Nullable Map<String, String> namespace, @Nullable PodSelector match) {}
 
-    Map<String, PodIdentity> select(PolicyIntent intent, Set<String> cloudNodes) {
-        var current = new HashSet<PodSelector>();
-        var portNames = new HashSet<String>();
-        for (var policy : intent.policies().values()) {
-            policy.rules()
-                    .forEach((direction, rules) ->
-                            rules.forEach(rule -> collect(direction, rule, current, portNames)));
-        }
-        var all = new SelectorsByNamespace(current);
-        var added =
-                new SelectorsByNamespace(
-                        current.stream().filter(s -> !selectors.contains(s)).toList());
-        var removed = new HashSet<>(selectors);
-        removed.removeAll(current);
-        var after = new HashMap<String, CachedPodMatch>();
-        var selected = new HashMap<String, PodIdentity>();
-        intent.podsByNode()
-                .forEach((node, pods) -> {
-                    if (!cloudNodes.contains(node)) {
-                        return;
-                    }
-                    pods.forEach((id, pod) -> {
-                        var namespace = namespaceLabels(intent, pod.namespace());
-                        var old = results.get(id);
-                        PodSelector match;
-                        if (old == null
-                                || !Objects.equals(old.pod(), pod)
-                                || !Objects.equals(old.namespace(), namespace)
-                                || (!removed.isEmpty() && removed.contains(old.match()))) {
-                            match = all.find(pod, namespace);
-                        } else {
-                            match = old.match() == null ? added.find(pod, namespace) : old.match();
-                        }
-                        after.put(id, new CachedPodMatch(pod, namespace, match));
-                        if (!pod.addresses().isEmpty()
-                                && (match != null || hasPort(pod, portNames))) {
-                            selected.put(id, pod);
-                        }
-                    });
-                });
-        selectors = current;
-        results = after;
-        return selected;
+  Map<String, PodIdentity> select(PolicyIntent intent, Set<String> cloudNodes) {
+    var current = new HashSet<PodSelector>();
+    var portNames = new HashSet<String>();
+    for (var policy : intent.policies().values()) {
+      policy
+          .rules()
+          .forEach((direction, rules) ->
+              rules.forEach(rule -> collect(direction, rule, current, portNames)));
     }
-
-    private static boolean hasPort(PodIdentity pod, Set<String> names) {
-        return !names.isEmpty()
-                && (pod.isOversized()
-                        || pod.ports().stream().anyMatch(port -> names.contains(port.name())));
-    }
-
-    private static void collect(
-            Direction direction, Rule rule, Set<PodSelector> selectors, Set<String> portNames) {
-        boolean byAddress = rule.peers().isEmpty();
-        for (var peer : rule.peers()) {
-            if (peer instanceof Peer.PodSelectorPeer(var selector)) {
-                selectors.add(selector);
+    var all = new SelectorsByNamespace(current);
+    var added =
+        new SelectorsByNamespace(current.stream().filter(s -> !selectors.contains(s)).toList());
+    var removed = new HashSet<>(selectors);
+    removed.removeAll(current);
+    var after = new HashMap<String, CachedPodMatch>();
+    var selected = new HashMap<String, PodIdentity>();
+    intent
+        .podsByNode()
+        .forEach((node, pods) -> {
+          if (!cloudNodes.contains(node)) {
+            return;
+          }
+          pods.forEach((id, pod) -> {
+            var namespace = namespaceLabels(intent, pod.namespace());
+            var old = results.get(id);
+            PodSelector match;
+            if (old == null
+                || !Objects.equals(old.pod(), pod)
+                || !Objects.equals(old.namespace(), namespace)
+                || (!removed.isEmpty() && removed.contains(old.match()))) {
+              match = all.find(pod, namespace);
+            } else {
+              match = old.match() == null ? added.find(pod, namespace) : old.match();
             }
-            byAddress |= peer instanceof Peer.CidrPeer;
-        }
-        for (var port : rule.ports()) {
-            if (byAddress
-                    && direction == Direction.EGRESS
-                    && port instanceof Port.NamedContainerPort named) {
-                portNames.add(named.name());
+            after.put(id, new CachedPodMatch(pod, namespace, match));
+            if (!pod.addresses().isEmpty() && (match != null || hasPort(pod, portNames))) {
+              selected.put(id, pod);
             }
-        }
+          });
+        });
+    selectors = current;
+    results = after;
+    return selected;
+  }
+
+  private static boolean hasPort(PodIdentity pod, Set<String> names) {
+    return !names.isEmpty()
+        && (pod.isOversized()
+            || pod.ports().stream().anyMatch(port -> names.contains(port.name())));
+  }
+
+  private static void collect(
+      Direction direction, Rule rule, Set<PodSelector> selectors, Set<String> portNames) {
+    boolean byAddress = rule.peers().isEmpty();
+    for (var peer : rule.peers()) {
+      if (peer instanceof Peer.PodSelectorPeer(var selector)) {
+        selectors.add(selector);
+      }
+      byAddress |= peer instanceof Peer.CidrPeer;
+    }
+    for (var port : rule.ports()) {
+      if (byAddress
+          && direction == Direction.EGRESS
+          && port instanceof Port.NamedContainerPort named) {
+        portNames.add(named.name());
+      }
+    }
+  }
+
+  /** Returns the labels of a namespace, or null if they are unknown. */
+  private static @Nullable Map<String, String> namespaceLabels(PolicyIntent intent, String name) {
+    var labels = intent.namespaces().get(name);
+    return labels != null || intent.listsAllPods()
+        ? labels
+        : Map.of(PodSelector.NAMESPACE_NAME_LABEL, name);
+  }
+
+  /** A list of selectors, of which the namespace part is evaluated once per namespace. */
+  private static final class SelectorsByNamespace {
+    private final Collection<PodSelector> selectors;
+    private final Map<String, List<PodSelector>> byNamespace = new HashMap<>();
+
+    SelectorsByNamespace(Collection<PodSelector> selectors) {
+      this.selectors = selectors;
     }
 
-    /** Returns the labels of a namespace, or null if they are unknown. */
-    private static @Nullable Map<String, String> namespaceLabels(PolicyIntent intent, String name) {
-        var labels = intent.namespaces().get(name);
-        return labels != null || intent.listsAllPods()
-                ? labels
-                : Map.of(PodSelector.NAMESPACE_NAME_LABEL, name);
+    @Nullable PodSelector find(PodIdentity pod, @Nullable Map<String, String> namespace) {
+      for (var selector : byNamespace.computeIfAbsent(pod.namespace(), _ -> in(namespace))) {
+        if (pod.isOversized() || selector.pods().matches(pod.labels())) {
+          return selector;
+        }
+      }
+      return null;
     }
 
-    /** A list of selectors, of which the namespace part is evaluated once per namespace. */
-    private static final class SelectorsByNamespace {
-        private final Collection<PodSelector> selectors;
-        private final Map<String, List<PodSelector>> byNamespace = new HashMap<>();
-
-        SelectorsByNamespace(Collection<PodSelector> selectors) {
-            this.selectors = selectors;
-        }
-
-        @Nullable PodSelector find(PodIdentity pod, @Nullable Map<String, String> namespace) {
-            for (var selector : byNamespace.computeIfAbsent(pod.namespace(), _ -> in(namespace))) {
-                if (pod.isOversized() || selector.pods().matches(pod.labels())) {
-                    return selector;
-                }
-            }
-            return null;
-        }
-
-        private List<PodSelector> in(@Nullable Map<String, String> namespace) {
-            return selectors.stream()
-                    .filter(each -> namespace == null || each.namespaces().matches(namespace))
-                    .toList();
-        }
+    private List<PodSelector> in(@Nullable Map<String, String> namespace) {
+      return selectors.stream()
+          .filter(each -> namespace == null || each.namespaces().matches(namespace))
+          .toList();
     }
+  }
 }

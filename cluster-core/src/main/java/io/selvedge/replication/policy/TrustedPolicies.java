@@ -22,28 +22,28 @@ import org.jspecify.annotations.Nullable;
  * @param podAddresses the addresses that those nodes report, not yet checked against their grants
  */
 public record TrustedPolicies(
-        @Nullable Snapshot snapshot,
-        boolean updating,
-        Map<Subject, NodePods> nodePods,
-        Map<Subject, PodAddresses> podAddresses) {
-    public static final TrustedPolicies NONE = new TrustedPolicies(null, false, Map.of(), Map.of());
+    @Nullable Snapshot snapshot,
+    boolean updating,
+    Map<Subject, NodePods> nodePods,
+    Map<Subject, PodAddresses> podAddresses) {
+  public static final TrustedPolicies NONE = new TrustedPolicies(null, false, Map.of(), Map.of());
 
-    /**
-     * The cluster-wide state, which a node applies as a whole or not at all.
-     *
-     * @param enabled whether nodes enforce the policies; the maps are empty otherwise
-     * @param listsAllPods see {@link io.selvedge.model.PolicyIntent#listsAllPods}
-     * @param publishedAt the time at which the authority published this state, in epoch seconds
-     * @param policies the policies, by {@link NetworkPolicy#id}
-     * @param namespaces the labels of each namespace, by its name
-     * @param cloudPods the pods on cloud nodes that a peer selector matches, by {@link
-     *     PodIdentity#id}
-     */
-    public record Snapshot(
-            boolean enabled,
-            boolean listsAllPods,
-            long publishedAt,
-            Map<String, NetworkPolicy> policies,
-            Map<String, SortedMap<String, String>> namespaces,
-            Map<String, PodIdentity> cloudPods) {}
+  /**
+   * The cluster-wide state, which a node applies as a whole or not at all.
+   *
+   * @param enabled whether nodes enforce the policies; the maps are empty otherwise
+   * @param listsAllPods see {@link io.selvedge.model.PolicyIntent#listsAllPods}
+   * @param publishedAt the time at which the authority published this state, in epoch seconds
+   * @param policies the policies, by {@link NetworkPolicy#id}
+   * @param namespaces the labels of each namespace, by its name
+   * @param cloudPods the pods on cloud nodes that a peer selector matches, by {@link
+   *     PodIdentity#id}
+   */
+  public record Snapshot(
+      boolean enabled,
+      boolean listsAllPods,
+      long publishedAt,
+      Map<String, NetworkPolicy> policies,
+      Map<String, SortedMap<String, String>> namespaces,
+      Map<String, PodIdentity> cloudPods) {}
 }

@@ -27,187 +27,180 @@ import org.jspecify.annotations.Nullable;
  * they describe. It reads only what changed. Not thread-safe.
  */
 public final class TrustedPolicyReader {
-    private final PolicySnapshotReader snapshots;
-    private final Set<Subject> changedPods = new HashSet<>();
-    private final Set<Subject> changedAddresses = new HashSet<>();
-    private BucketedMap<Subject, NodePods> nodePods = BucketedMap.empty();
-    private BucketedMap<Subject, PodAddresses> podAddresses = BucketedMap.empty();
-    private List<SignedRecord> saved = List.of();
-    private List<RecordPublicKey> authorities = List.of();
-    private @Nullable View view;
-    private @Nullable TrustedPolicies last;
+  private final PolicySnapshotReader snapshots;
+  private final Set<Subject> changedPods = new HashSet<>();
+  private final Set<Subject> changedAddresses = new HashSet<>();
+  private BucketedMap<Subject, NodePods> nodePods = BucketedMap.empty();
+  private BucketedMap<Subject, PodAddresses> podAddresses = BucketedMap.empty();
+  private List<SignedRecord> saved = List.of();
+  private List<RecordPublicKey> authorities = List.of();
+  private @Nullable View view;
+  private @Nullable TrustedPolicies last;
 
-    /**
-     * A change to the saved copy of the last complete snapshot. The record store alone cannot
-     * provide that snapshot after a restart, because an update replaces its records one by one.
-     *
-     * @param added the records to save first
-     * @param removed the hashes of the records to delete afterwards
-     */
-    public record SnapshotChange(List<SignedRecord> added, List<Bytes> removed) {}
+  /**
+   * A change to the saved copy of the last complete snapshot. The record store alone cannot provide
+   * that snapshot after a restart, because an update replaces its records one by one.
+   *
+   * @param added the records to save first
+   * @param removed the hashes of the records to delete afterwards
+   */
+  public record SnapshotChange(List<SignedRecord> added, List<Bytes> removed) {}
 
-    /**
-     * Creates a reader for the records of one cluster.
-     *
-     * @param problems receives the reason why a record of an authority cannot be used
-     */
-    public TrustedPolicyReader(String cluster, Consumer<String> problems) {
-        this.snapshots = new PolicySnapshotReader(cluster, problems);
+  /**
+   * Creates a reader for the records of one cluster.
+   *
+   * @param problems receives the reason why a record of an authority cannot be used
+   */
+  public TrustedPolicyReader(String cluster, Consumer<String> problems) {
+    this.snapshots = new PolicySnapshotReader(cluster, problems);
+  }
+
+  /** Provides the records that an earlier run saved. Call this before the first read. */
+  public void restore(List<SignedRecord> records) {
+    saved = records;
+  }
+
+  /** Marks a record as changed after it was stored or removed. */
+  public void markChanged(SignedRecord record) {
+    var type = record.type();
+    boolean byAuthority = authorities.contains(record.writer());
+    if (record.scope() instanceof Scope.OfNode(var node)) {
+      if (type.equals(RecordType.POD_ADDRESSES)) {
+        changedAddresses.add(node);
+      } else if (byAuthority) {
+        changedPods.add(node);
+      }
+    } else if (byAuthority && type.equals(RecordType.POLICY_INDEX)) {
+      snapshots.markIndexChanged();
+    } else if (byAuthority) {
+      snapshots.markBucketChanged(record.scope());
     }
+  }
 
-    /** Provides the records that an earlier run saved. Call this before the first read. */
-    public void restore(List<SignedRecord> records) {
-        saved = records;
+  /** Returns the current state, or null if nothing has changed since the last call. */
+  @SuppressWarnings("ReferenceEquality") // unchanged values retain their identity
+  public @Nullable TrustedPolicies read(IndexedRecordSet stored, View now) {
+    if (now != view) {
+      onViewChanged(now);
     }
-
-    /** Marks a record as changed after it was stored or removed. */
-    public void markChanged(SignedRecord record) {
-        var type = record.type();
-        boolean byAuthority = authorities.contains(record.writer());
-        if (record.scope() instanceof Scope.OfNode(var node)) {
-            if (type.equals(RecordType.POD_ADDRESSES)) {
-                changedAddresses.add(node);
-            } else if (byAuthority) {
-                changedPods.add(node);
-            }
-        } else if (byAuthority && type.equals(RecordType.POLICY_INDEX)) {
-            snapshots.markIndexChanged();
-        } else if (byAuthority) {
-            snapshots.markBucketChanged(record.scope());
-        }
+    snapshots.read(stored, authorities);
+    changedPods.forEach(node -> readPods(stored, now, node));
+    changedAddresses.forEach(node -> readAddresses(stored, now, node));
+    changedPods.clear();
+    changedAddresses.clear();
+    if (last != null
+        && last.snapshot() == snapshots.snapshot()
+        && last.updating() == snapshots.isUpdating()
+        && last.nodePods() == nodePods
+        && last.podAddresses() == podAddresses) {
+      return null;
     }
+    last =
+        new TrustedPolicies(snapshots.snapshot(), snapshots.isUpdating(), nodePods, podAddresses);
+    return last;
+  }
 
-    /** Returns the current state, or null if nothing has changed since the last call. */
-    @SuppressWarnings("ReferenceEquality") // unchanged values retain their identity
-    public @Nullable TrustedPolicies read(IndexedRecordSet stored, View now) {
-        if (now != view) {
-            onViewChanged(now);
-        }
-        snapshots.read(stored, authorities);
-        changedPods.forEach(node -> readPods(stored, now, node));
-        changedAddresses.forEach(node -> readAddresses(stored, now, node));
-        changedPods.clear();
-        changedAddresses.clear();
-        if (last != null
-                && last.snapshot() == snapshots.snapshot()
-                && last.updating() == snapshots.isUpdating()
-                && last.nodePods() == nodePods
-                && last.podAddresses() == podAddresses) {
-            return null;
-        }
-        last =
-                new TrustedPolicies(
-                        snapshots.snapshot(), snapshots.isUpdating(), nodePods, podAddresses);
-        return last;
+  /** Returns the change that the caller must save after a read, or null if there is none. */
+  public @Nullable SnapshotChange drainUnsaved() {
+    return snapshots.drainUnsaved();
+  }
+
+  private void onViewChanged(View now) {
+    if (view == null) {
+      snapshots.restore(saved, now);
+      saved = List.of();
+      changedAddresses.addAll(now.grants().keySet());
+    } else {
+      var regranted = now.since(view).changedGrants();
+      changedPods.addAll(regranted);
+      changedAddresses.addAll(regranted);
     }
-
-    /** Returns the change that the caller must save after a read, or null if there is none. */
-    public @Nullable SnapshotChange drainUnsaved() {
-        return snapshots.drainUnsaved();
+    var active = now.trust().activeAuthorities();
+    if (!active.equals(authorities)) {
+      authorities = active;
+      snapshots.markIndexChanged();
+      changedPods.addAll(now.grants().keySet());
     }
+    view = now;
+  }
 
-    private void onViewChanged(View now) {
-        if (view == null) {
-            snapshots.restore(saved, now);
-            saved = List.of();
-            changedAddresses.addAll(now.grants().keySet());
-        } else {
-            var regranted = now.since(view).changedGrants();
-            changedPods.addAll(regranted);
-            changedAddresses.addAll(regranted);
-        }
-        var active = now.trust().activeAuthorities();
-        if (!active.equals(authorities)) {
-            authorities = active;
-            snapshots.markIndexChanged();
-            changedPods.addAll(now.grants().keySet());
-        }
-        view = now;
+  /** Reads the pods of a node. The previous pods stay in effect while a part is missing. */
+  private void readPods(IndexedRecordSet stored, View now, Subject node) {
+    if (now.grant(node) == null) {
+      nodePods = nodePods.with(node, null);
+      return;
     }
-
-    /** Reads the pods of a node. The previous pods stay in effect while a part is missing. */
-    private void readPods(IndexedRecordSet stored, View now, Subject node) {
-        if (now.grant(node) == null) {
-            nodePods = nodePods.with(node, null);
+    for (var writer : authorities) {
+      if (part(stored, RecordType.NODE_PODS, node, 0, writer) instanceof NodePods first
+          && first.parts() > 0) {
+        var pods = new TreeMap<>(first.pods());
+        for (int i = 1; i < first.parts(); i++) {
+          if (!(part(stored, first.type(), node, i, writer) instanceof NodePods next)
+              || next.parts() != first.parts()) {
             return;
+          }
+          pods.putAll(next.pods());
         }
-        for (var writer : authorities) {
-            if (part(stored, RecordType.NODE_PODS, node, 0, writer) instanceof NodePods first
-                    && first.parts() > 0) {
-                var pods = new TreeMap<>(first.pods());
-                for (int i = 1; i < first.parts(); i++) {
-                    if (!(part(stored, first.type(), node, i, writer) instanceof NodePods next)
-                            || next.parts() != first.parts()) {
-                        return;
-                    }
-                    pods.putAll(next.pods());
-                }
-                var before = nodePods.get(node);
-                if (before != null) {
-                    pods.replaceAll((id, pod) -> {
-                        var old = before.pods().get(id);
-                        return old != null && old.equals(pod) ? old : pod;
-                    });
-                }
-                nodePods = nodePods.with(node, new NodePods(pods));
-                return;
-            }
+        var before = nodePods.get(node);
+        if (before != null) {
+          pods.replaceAll((id, pod) -> {
+            var old = before.pods().get(id);
+            return old != null && old.equals(pod) ? old : pod;
+          });
         }
+        nodePods = nodePods.with(node, new NodePods(pods));
+        return;
+      }
     }
+  }
 
-    /**
-     * Reads the addresses of a node. An entry never moves to another part, so the parts that have
-     * arrived are used even if a later part is missing.
-     */
-    private void readAddresses(IndexedRecordSet stored, View now, Subject node) {
-        var grant = now.grant(node);
-        var parts =
-                grant == null
-                        ? List.<PodAddresses>of()
-                        : addressParts(stored, node, grant.payload().recordKey());
-        var entries = parts.stream().flatMap(part -> part.entries().stream()).toList();
-        boolean complete = parts.stream().allMatch(part -> part.parts() <= parts.size());
-        // The first addresses of a node replace those from the API, so they must be complete.
-        boolean usable =
-                !parts.isEmpty()
-                        && parts.stream().noneMatch(PodAddresses::withdrawn)
-                        && (complete || podAddresses.containsKey(node));
-        podAddresses = podAddresses.with(node, usable ? new PodAddresses(entries) : null);
-    }
+  /**
+   * Reads the addresses of a node. An entry never moves to another part, so the parts that have
+   * arrived are used even if a later part is missing.
+   */
+  private void readAddresses(IndexedRecordSet stored, View now, Subject node) {
+    var grant = now.grant(node);
+    var parts =
+        grant == null
+            ? List.<PodAddresses>of()
+            : addressParts(stored, node, grant.payload().recordKey());
+    var entries = parts.stream().flatMap(part -> part.entries().stream()).toList();
+    boolean complete = parts.stream().allMatch(part -> part.parts() <= parts.size());
+    // The first addresses of a node replace those from the API, so they must be complete.
+    boolean usable =
+        !parts.isEmpty()
+            && parts.stream().noneMatch(PodAddresses::withdrawn)
+            && (complete || podAddresses.containsKey(node));
+    podAddresses = podAddresses.with(node, usable ? new PodAddresses(entries) : null);
+  }
 
-    /** Returns the stored parts of the addresses that a node has signed with a key, in order. */
-    public static List<PodAddresses> addressParts(
-            IndexedRecordSet stored, Subject node, RecordPublicKey key) {
-        var parts = new TreeMap<Integer, PodAddresses>();
-        int type = RecordType.POD_ADDRESSES.number();
-        for (var record :
-                stored.matching(
-                        new Scope.OfNode(node),
-                        entry -> entry.type() == type && entry.writer().equals(key))) {
-            var slot = stored.entry(record.scope(), record.slotHash());
-            if (slot != null
-                    && !slot.isEquivocation()
-                    && payload(List.of(record)) instanceof PodAddresses part
-                    && record.subject().equals(NodePods.subject(node, part.part()))) {
-                parts.put(part.part(), part);
-            }
-        }
-        return List.copyOf(parts.values());
+  /** Returns the stored parts of the addresses that a node has signed with a key, in order. */
+  public static List<PodAddresses> addressParts(
+      IndexedRecordSet stored, Subject node, RecordPublicKey key) {
+    var parts = new TreeMap<Integer, PodAddresses>();
+    int type = RecordType.POD_ADDRESSES.number();
+    for (var record :
+        stored.matching(
+            new Scope.OfNode(node), entry -> entry.type() == type && entry.writer().equals(key))) {
+      var slot = stored.entry(record.scope(), record.slotHash());
+      if (slot != null
+          && !slot.isEquivocation()
+          && payload(List.of(record)) instanceof PodAddresses part
+          && record.subject().equals(NodePods.subject(node, part.part()))) {
+        parts.put(part.part(), part);
+      }
     }
+    return List.copyOf(parts.values());
+  }
 
-    private static @Nullable Payload part(
-            IndexedRecordSet stored,
-            RecordType type,
-            Subject node,
-            int part,
-            RecordPublicKey writer) {
-        var subject = NodePods.subject(node, part);
-        return payload(
-                stored.records(new RecordSlot(new Scope.OfNode(node), type, subject, writer)));
-    }
+  private static @Nullable Payload part(
+      IndexedRecordSet stored, RecordType type, Subject node, int part, RecordPublicKey writer) {
+    var subject = NodePods.subject(node, part);
+    return payload(stored.records(new RecordSlot(new Scope.OfNode(node), type, subject, writer)));
+  }
 
-    /** Returns the payload of a slot, or null if it is empty, malformed or in conflict. */
-    static @Nullable Payload payload(List<SignedRecord> slot) {
-        return slot.size() == 1 ? slot.getFirst().decodePayload() : null;
-    }
+  /** Returns the payload of a slot, or null if it is empty, malformed or in conflict. */
+  static @Nullable Payload payload(List<SignedRecord> slot) {
+    return slot.size() == 1 ? slot.getFirst().decodePayload() : null;
+  }
 }

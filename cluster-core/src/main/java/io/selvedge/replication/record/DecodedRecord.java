@@ -9,11 +9,11 @@ import io.selvedge.model.Subject;
 
 /** The header and decoded payload of a verified record. */
 public record DecodedRecord(RecordHeader header, Payload payload) {
-    public Subject subject() {
-        return header.subject();
-    }
+  public Subject subject() {
+    return header.subject();
+  }
 
-    public RecordPublicKey writer() {
-        return header.writer();
-    }
+  public RecordPublicKey writer() {
+    return header.writer();
+  }
 }

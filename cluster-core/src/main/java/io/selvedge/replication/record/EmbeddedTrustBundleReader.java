@@ -16,33 +16,33 @@ import org.jspecify.annotations.Nullable;
  * records of a stored profile are always verified.
  */
 public final class EmbeddedTrustBundleReader {
-    private EmbeddedTrustBundleReader() {}
+  private EmbeddedTrustBundleReader() {}
 
-    /** Returns the embedded records, without those that are malformed or of another type. */
-    public static List<SignedRecord> of(MemberClusterProfile profile) {
-        return profile.trust().stream().flatMap(bytes -> Stream.ofNullable(parse(bytes))).toList();
-    }
+  /** Returns the embedded records, without those that are malformed or of another type. */
+  public static List<SignedRecord> of(MemberClusterProfile profile) {
+    return profile.trust().stream().flatMap(bytes -> Stream.ofNullable(parse(bytes))).toList();
+  }
 
-    /** Returns false if the record is a profile with an invalid embedded record. */
-    static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
-        if (!record.type().equals(RecordType.CLUSTER_PROFILE)
-                || !(record.decodePayload() instanceof MemberClusterProfile profile)) {
-            return true;
-        }
-        var embedded = of(profile);
-        return embedded.size() == profile.trust().size()
-                && embedded.stream().allMatch(each -> verifier.verify(each));
+  /** Returns false if the record is a profile with an invalid embedded record. */
+  static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
+    if (!record.type().equals(RecordType.CLUSTER_PROFILE)
+        || !(record.decodePayload() instanceof MemberClusterProfile profile)) {
+      return true;
     }
+    var embedded = of(profile);
+    return embedded.size() == profile.trust().size()
+        && embedded.stream().allMatch(each -> verifier.verify(each));
+  }
 
-    private static @Nullable SignedRecord parse(Bytes bytes) {
-        try {
-            var record = SignedRecord.parse(bytes);
-            var type = record.type();
-            return type.equals(RecordType.TRUST_BUNDLE) || type.equals(RecordType.REVOCATION)
-                    ? record
-                    : null;
-        } catch (MalformedRecordException malformed) {
-            return null;
-        }
+  private static @Nullable SignedRecord parse(Bytes bytes) {
+    try {
+      var record = SignedRecord.parse(bytes);
+      var type = record.type();
+      return type.equals(RecordType.TRUST_BUNDLE) || type.equals(RecordType.REVOCATION)
+          ? record
+          : null;
+    } catch (MalformedRecordException malformed) {
+      return null;
     }
+  }
 }

@@ -15,39 +15,39 @@ import java.util.Arrays;
 
 /** Computes SHA-256 hashes of bytes and of record identifiers. */
 public final class Sha256 {
-    private Sha256() {}
+  private Sha256() {}
 
-    public static Bytes of(Bytes bytes) {
-        return Bytes.of(Digests.sha256().digest(bytes.toArray()));
-    }
+  public static Bytes of(Bytes bytes) {
+    return Bytes.of(Digests.sha256().digest(bytes.toArray()));
+  }
 
-    /**
-     * Returns the truncated hash of a record's scope, subject, type and writer. Strings are
-     * prefixed with their length, so that different field values never produce the same hash input.
-     */
-    public static Bytes of(RecordSlot slot) {
-        var digest = Digests.sha256();
-        update(digest, slot.scope().toString());
-        update(digest, slot.subject().toString());
-        digest.update(ByteBuffer.allocate(4).putInt(slot.type().number()).flip());
-        digest.update(slot.writer().bytes().toArray());
-        return truncated(digest);
-    }
+  /**
+   * Returns the truncated hash of a record's scope, subject, type and writer. Strings are prefixed
+   * with their length, so that different field values never produce the same hash input.
+   */
+  public static Bytes of(RecordSlot slot) {
+    var digest = Digests.sha256();
+    update(digest, slot.scope().toString());
+    update(digest, slot.subject().toString());
+    digest.update(ByteBuffer.allocate(4).putInt(slot.type().number()).flip());
+    digest.update(slot.writer().bytes().toArray());
+    return truncated(digest);
+  }
 
-    public static Bytes of(RecordType type, Subject subject) {
-        var digest = Digests.sha256();
-        digest.update(ByteBuffer.allocate(4).putInt(type.number()).flip());
-        update(digest, subject.toString());
-        return truncated(digest);
-    }
+  public static Bytes of(RecordType type, Subject subject) {
+    var digest = Digests.sha256();
+    digest.update(ByteBuffer.allocate(4).putInt(type.number()).flip());
+    update(digest, subject.toString());
+    return truncated(digest);
+  }
 
-    public static Bytes truncated(MessageDigest digest) {
-        return Bytes.of(Arrays.copyOf(digest.digest(), GossipMessage.HASH_SIZE));
-    }
+  public static Bytes truncated(MessageDigest digest) {
+    return Bytes.of(Arrays.copyOf(digest.digest(), GossipMessage.HASH_SIZE));
+  }
 
-    private static void update(MessageDigest digest, String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        digest.update(ByteBuffer.allocate(4).putInt(bytes.length).flip());
-        digest.update(bytes);
-    }
+  private static void update(MessageDigest digest, String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    digest.update(ByteBuffer.allocate(4).putInt(bytes.length).flip());
+    digest.update(bytes);
+  }
 }

@@ -11,14 +11,14 @@ import io.selvedge.model.RecordPublicKey;
  */
 @FunctionalInterface
 public interface SignatureVerifier {
-    boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature);
+  boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature);
 
-    /**
-     * Returns whether the record's signature and any trust bundle in it are valid. Does not check
-     * whether the writer is authorized.
-     */
-    default boolean verify(SignedRecord record) {
-        return verify(record.writer(), record.body(), record.signature())
-                && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
-    }
+  /**
+   * Returns whether the record's signature and any trust bundle in it are valid. Does not check
+   * whether the writer is authorized.
+   */
+  default boolean verify(SignedRecord record) {
+    return verify(record.writer(), record.body(), record.signature())
+        && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
+  }
 }

@@ -22,126 +22,122 @@ import org.jspecify.annotations.Nullable;
  * are equal if their bodies are equal, regardless of their signatures.
  */
 public final class SignedRecord {
-    private final RecordHeader header;
-    private final Bytes body;
-    private final Bytes signature;
-    private final Bytes hash;
-    private final Bytes slotHash;
+  private final RecordHeader header;
+  private final Bytes body;
+  private final Bytes signature;
+  private final Bytes hash;
+  private final Bytes slotHash;
 
-    public SignedRecord(RecordHeader header, Bytes body, Bytes signature) {
-        this.header = header;
-        this.body = body;
-        this.signature = signature;
-        this.hash = Sha256.of(body);
-        this.slotHash = Sha256.of(header.slot());
-    }
+  public SignedRecord(RecordHeader header, Bytes body, Bytes signature) {
+    this.header = header;
+    this.body = body;
+    this.signature = signature;
+    this.hash = Sha256.of(body);
+    this.slotHash = Sha256.of(header.slot());
+  }
 
-    /** Parses the encoding produced by {@link #bytes}. Does not verify the signature. */
-    public static SignedRecord parse(Bytes bytes) throws MalformedRecordException {
-        var parts = RecordCodec.parse(bytes);
-        return new SignedRecord(parts.header(), parts.body(), parts.signature());
-    }
+  /** Parses the encoding produced by {@link #bytes}. Does not verify the signature. */
+  public static SignedRecord parse(Bytes bytes) throws MalformedRecordException {
+    var parts = RecordCodec.parse(bytes);
+    return new SignedRecord(parts.header(), parts.body(), parts.signature());
+  }
 
-    public RecordHeader header() {
-        return header;
-    }
+  public RecordHeader header() {
+    return header;
+  }
 
-    public RecordSlot slot() {
-        return header.slot();
-    }
+  public RecordSlot slot() {
+    return header.slot();
+  }
 
-    public Scope scope() {
-        return header.scope();
-    }
+  public Scope scope() {
+    return header.scope();
+  }
 
-    public RecordVersion version() {
-        return header.version();
-    }
+  public RecordVersion version() {
+    return header.version();
+  }
 
-    public RecordType type() {
-        return header.type();
-    }
+  public RecordType type() {
+    return header.type();
+  }
 
-    public Subject subject() {
-        return header.subject();
-    }
+  public Subject subject() {
+    return header.subject();
+  }
 
-    public RecordPublicKey writer() {
-        return header.writer();
-    }
+  public RecordPublicKey writer() {
+    return header.writer();
+  }
 
-    /** Returns the signed bytes exactly as they were received. */
-    public Bytes body() {
-        return body;
-    }
+  /** Returns the signed bytes exactly as they were received. */
+  public Bytes body() {
+    return body;
+  }
 
-    public Bytes signature() {
-        return signature;
-    }
+  public Bytes signature() {
+    return signature;
+  }
 
-    /**
-     * Returns the SHA-256 hash of the body. It distinguishes and orders conflicting records that a
-     * writer signed with the same version.
-     */
-    public Bytes hash() {
-        return hash;
-    }
+  /**
+   * Returns the SHA-256 hash of the body. It distinguishes and orders conflicting records that a
+   * writer signed with the same version.
+   */
+  public Bytes hash() {
+    return hash;
+  }
 
-    /**
-     * Returns the identifier that all versions of this record share in gossip messages: the first
-     * {@value GossipMessage#HASH_SIZE} bytes of the SHA-256 hash of its scope, subject, type and
-     * writer.
-     */
-    public Bytes slotHash() {
-        return slotHash;
-    }
+  /**
+   * Returns the identifier that all versions of this record share in gossip messages: the first
+   * {@value GossipMessage#HASH_SIZE} bytes of the SHA-256 hash of its scope, subject, type and
+   * writer.
+   */
+  public Bytes slotHash() {
+    return slotHash;
+  }
 
-    /** Returns the encoded record, as it is sent on the wire and stored on disk. */
-    public Bytes bytes() {
-        return RecordCodec.record(body, signature);
-    }
+  /** Returns the encoded record, as it is sent on the wire and stored on disk. */
+  public Bytes bytes() {
+    return RecordCodec.record(body, signature);
+  }
 
-    /** Returns the length of {@link #bytes}, possibly overestimated by a few bytes. */
-    public int size() {
-        return body.size() + signature.size() + 6;
-    }
+  /** Returns the length of {@link #bytes}, possibly overestimated by a few bytes. */
+  public int size() {
+    return body.size() + signature.size() + 6;
+  }
 
-    /**
-     * Decodes the payload. Returns empty if the type is unknown or the payload is malformed. Such a
-     * record is still stored and forwarded, but this node does not use it.
-     */
-    public Optional<DecodedRecord> decode() {
-        try {
-            var payload = RecordCodec.payloadOf(header.type(), body);
-            return Optional.ofNullable(payload).map(decoded -> new DecodedRecord(header, decoded));
-        } catch (MalformedRecordException malformed) {
-            return Optional.empty();
-        }
+  /**
+   * Decodes the payload. Returns empty if the type is unknown or the payload is malformed. Such a
+   * record is still stored and forwarded, but this node does not use it.
+   */
+  public Optional<DecodedRecord> decode() {
+    try {
+      var payload = RecordCodec.payloadOf(header.type(), body);
+      return Optional.ofNullable(payload).map(decoded -> new DecodedRecord(header, decoded));
+    } catch (MalformedRecordException malformed) {
+      return Optional.empty();
     }
+  }
 
-    /** Returns the payload, or null if {@link #decode} returns empty. */
-    public @Nullable Payload decodePayload() {
-        return decode().map(DecodedRecord::payload).orElse(null);
-    }
+  /** Returns the payload, or null if {@link #decode} returns empty. */
+  public @Nullable Payload decodePayload() {
+    return decode().map(DecodedRecord::payload).orElse(null);
+  }
 
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof SignedRecord that && hash.equals(that.hash);
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof SignedRecord that && hash.equals(that.hash);
+  }
 
-    @Override
-    public int hashCode() {
-        return hash.hashCode();
-    }
+  @Override
+  public int hashCode() {
+    return hash.hashCode();
+  }
 
-    @Override
-    public String toString() {
-        return "%s of %s in %s, version %s by %.8s"
-                .formatted(
-                        header.type(),
-                        header.subject(),
-                        header.scope(),
-                        header.version(),
-                        header.writer());
-    }
+  @Override
+  public String toString() {
+    return "%s of %s in %s, version %s by %.8s"
+        .formatted(
+            header.type(), header.subject(), header.scope(), header.version(), header.writer());
+  }
 }

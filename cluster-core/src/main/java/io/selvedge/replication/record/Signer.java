@@ -18,55 +18,54 @@ import io.selvedge.wire.RecordCodec;
  * version, even after a crash, because other nodes would then trust neither record.
  */
 public interface Signer {
-    RecordPublicKey key();
+  RecordPublicKey key();
 
-    /** Returns the deterministic 64-byte signature of the given bytes. */
-    Bytes sign(Bytes bytes);
+  /** Returns the deterministic 64-byte signature of the given bytes. */
+  Bytes sign(Bytes bytes);
 
-    /**
-     * Signs a payload and checks that the resulting record can be decoded.
-     *
-     * @throws IllegalArgumentException if the record is too large or a value is outside the range
-     *     that the wire format supports
-     */
-    default SignedRecord sign(
-            Subject subject, Scope scope, RecordVersion version, Payload payload) {
-        return sign(new RecordHeader(payload.type(), subject, key(), scope, version), payload);
+  /**
+   * Signs a payload and checks that the resulting record can be decoded.
+   *
+   * @throws IllegalArgumentException if the record is too large or a value is outside the range
+   *     that the wire format supports
+   */
+  default SignedRecord sign(Subject subject, Scope scope, RecordVersion version, Payload payload) {
+    return sign(new RecordHeader(payload.type(), subject, key(), scope, version), payload);
+  }
+
+  /**
+   * Signs a payload with the given header, which must specify this signer's key and the payload's
+   * type.
+   */
+  default SignedRecord sign(RecordHeader header, Payload payload) {
+    if (!header.writer().equals(key()) || !header.type().equals(payload.type())) {
+      throw new IllegalArgumentException(
+          "the header does not match the signer's key or the payload type");
     }
-
-    /**
-     * Signs a payload with the given header, which must specify this signer's key and the payload's
-     * type.
-     */
-    default SignedRecord sign(RecordHeader header, Payload payload) {
-        if (!header.writer().equals(key()) || !header.type().equals(payload.type())) {
-            throw new IllegalArgumentException(
-                    "the header does not match the signer's key or the payload type");
-        }
-        var record = sign(header, RecordCodec.payload(payload));
-        boolean readable =
-                record.decode().filter(decoded -> decoded.payload().equals(payload)).isPresent();
-        if (!readable) {
-            throw new IllegalArgumentException(
-                    "the payload has a value that the wire format does not support: " + payload);
-        }
-        return record;
+    var record = sign(header, RecordCodec.payload(payload));
+    boolean readable =
+        record.decode().filter(decoded -> decoded.payload().equals(payload)).isPresent();
+    if (!readable) {
+      throw new IllegalArgumentException(
+          "the payload has a value that the wire format does not support: " + payload);
     }
+    return record;
+  }
 
-    /** Signs an already encoded payload of any type. */
-    default SignedRecord sign(
-            RecordType type, Subject subject, Scope scope, RecordVersion version, Bytes payload) {
-        return sign(new RecordHeader(type, subject, key(), scope, version), payload);
-    }
+  /** Signs an already encoded payload of any type. */
+  default SignedRecord sign(
+      RecordType type, Subject subject, Scope scope, RecordVersion version, Bytes payload) {
+    return sign(new RecordHeader(type, subject, key(), scope, version), payload);
+  }
 
-    /** Signs an already encoded payload with the given header. */
-    default SignedRecord sign(RecordHeader header, Bytes payload) {
-        var body = RecordCodec.body(header, payload);
-        try {
-            return SignedRecord.parse(RecordCodec.record(body, sign(body)));
-        } catch (MalformedRecordException malformed) {
-            throw new IllegalArgumentException(
-                    "other nodes would reject this record: " + malformed.getMessage(), malformed);
-        }
+  /** Signs an already encoded payload with the given header. */
+  default SignedRecord sign(RecordHeader header, Bytes payload) {
+    var body = RecordCodec.body(header, payload);
+    try {
+      return SignedRecord.parse(RecordCodec.record(body, sign(body)));
+    } catch (MalformedRecordException malformed) {
+      throw new IllegalArgumentException(
+          "other nodes would reject this record: " + malformed.getMessage(), malformed);
     }
+  }
 }

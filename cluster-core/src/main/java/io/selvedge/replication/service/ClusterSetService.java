@@ -32,164 +32,163 @@ import org.jspecify.annotations.Nullable;
  * @param exporters the exporting clusters, oldest export first; never empty
  */
 public record ClusterSetService(List<Exporter> exporters) {
-    private static final Comparator<Exporter> PRECEDENCE =
-            Comparator.comparing((Exporter each) -> exportOf(each).createdAt() == 0)
-                    .thenComparingLong(each -> exportOf(each).createdAt())
-                    .thenComparing(Exporter::cluster);
+  private static final Comparator<Exporter> PRECEDENCE =
+      Comparator.comparing((Exporter each) -> exportOf(each).createdAt() == 0)
+          .thenComparingLong(each -> exportOf(each).createdAt())
+          .thenComparing(Exporter::cluster);
 
-    /** Sorts the exporters, each of which must have a ServiceExport. */
-    public ClusterSetService {
-        exporters = exporters.stream().sorted(PRECEDENCE).toList();
-        if (exporters.isEmpty()) {
-            throw new IllegalArgumentException("a ServiceImport needs at least one exporter");
+  /** Sorts the exporters, each of which must have a ServiceExport. */
+  public ClusterSetService {
+    exporters = exporters.stream().sorted(PRECEDENCE).toList();
+    if (exporters.isEmpty()) {
+      throw new IllegalArgumentException("a ServiceImport needs at least one exporter");
+    }
+  }
+
+  /**
+   * A property in which the exports differ.
+   *
+   * @param reason the reason of the ServiceExport's condition {@code Conflict}, such as {@code
+   *     PortConflict}
+   * @param message names the clusters, their values and the effect; it is the same in all clusters
+   */
+  public record Conflict(String reason, String message) {}
+
+  static ServiceExportSettings exportOf(Exporter exporter) {
+    return Objects.requireNonNull(
+        exporter.spec().options().export(), "the Service has no ServiceExport");
+  }
+
+  public String namespace() {
+    return exporters.getFirst().spec().namespace();
+  }
+
+  public String name() {
+    return exporters.getFirst().spec().name();
+  }
+
+  public boolean isHeadless() {
+    return exporters.getFirst().isHeadless();
+  }
+
+  /** Returns the session affinity timeout in seconds, or 0 if there is no session affinity. */
+  public int affinitySeconds() {
+    return exporters.getFirst().spec().affinitySeconds();
+  }
+
+  /** Returns the oldest export, whose properties apply to all clusters. */
+  public ServiceExportSettings oldest() {
+    return exportOf(exporters.getFirst());
+  }
+
+  /** Returns whether the {@code internalTrafficPolicy} is {@code Local}. */
+  public boolean internalLocal() {
+    return oldest().internalLocal();
+  }
+
+  /** Returns the {@code trafficDistribution}, or an empty string if there is none. */
+  public String trafficDistribution() {
+    return oldest().trafficDistribution();
+  }
+
+  public SortedMap<String, String> labels() {
+    return oldest().labels();
+  }
+
+  public SortedMap<String, String> annotations() {
+    return oldest().annotations();
+  }
+
+  /** Returns the IP families of all exports, the primary family of the oldest export first. */
+  public List<IpFamily> families() {
+    return exporters.stream()
+        .flatMap(each -> exportOf(each).families().stream())
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Returns the ClusterSet IPs: the addresses of the derived Service whose IP family an export has.
+   * A headless Service has none, even while its previous derived Service still exists.
+   *
+   * @param derived the derived Service in the own cluster, or null if it does not exist
+   */
+  public List<IpAddress> addresses(@Nullable ServiceSpec derived) {
+    var families = families();
+    return derived == null || isHeadless()
+        ? List.of()
+        : derived.clusterIps().stream()
+            .filter(each -> families.contains(IpFamily.of(each)))
+            .toList();
+  }
+
+  /**
+   * Returns the endpoints of all exporters that their {@link #hasFamily IP families} permit. {@link
+   * ExportedEndpoint#target} leads each port only to the clusters that have its protocol and
+   * number.
+   */
+  public List<ExportedEndpoint> endpoints() {
+    return exporters.stream()
+        .flatMap(each -> each.endpoints().stream())
+        .filter(each -> hasFamily(each.exporter(), each.address()))
+        .toList();
+  }
+
+  /**
+   * Returns whether an exporter's Service has the IP family of an address. A single-stack Service
+   * can have endpoints of the other family, because a node that adds a pod during an outage reports
+   * all addresses of that pod.
+   */
+  public static boolean hasFamily(Exporter exporter, IpAddress address) {
+    return exportOf(exporter).families().contains(IpFamily.of(address));
+  }
+
+  /** Returns the ports of {@link #appProtocols}. */
+  public SortedSet<ServiceSpec.Port> ports() {
+    return new TreeSet<>(appProtocols().keySet());
+  }
+
+  /**
+   * Returns the union of the ports, each with its {@code appProtocol} or an empty string. A port is
+   * omitted if an older export has a port with its name, or with its protocol and number.
+   * Kubernetes requires names if there are several ports, so a port without a name is then named
+   * after its protocol and number.
+   */
+  public SequencedMap<ServiceSpec.Port, String> appProtocols() {
+    var names = new HashSet<String>();
+    var numbers = new HashSet<String>();
+    var union = new LinkedHashMap<ServiceSpec.Port, String>();
+    for (var each : exporters) {
+      for (var port : each.spec().ports()) {
+        if (!names.contains(port.name()) && numbers.add(generatedName(port))) {
+          names.add(port.name());
+          union.put(port, exportOf(each).appProtocols().getOrDefault(port.name(), ""));
         }
+      }
     }
-
-    /**
-     * A property in which the exports differ.
-     *
-     * @param reason the reason of the ServiceExport's condition {@code Conflict}, such as {@code
-     *     PortConflict}
-     * @param message names the clusters, their values and the effect; it is the same in all
-     *     clusters
-     */
-    public record Conflict(String reason, String message) {}
-
-    static ServiceExportSettings exportOf(Exporter exporter) {
-        return Objects.requireNonNull(
-                exporter.spec().options().export(), "the Service has no ServiceExport");
+    if (union.size() == 1 || !names.contains("")) {
+      return union;
     }
+    var named = new LinkedHashMap<ServiceSpec.Port, String>();
+    union.forEach((port, appProtocol) -> {
+      var name = port.name();
+      for (int attempt = 0; name.isEmpty(); attempt++) {
+        var candidate = generatedName(port) + (attempt == 0 ? "" : "-" + attempt);
+        name = names.contains(candidate) ? "" : candidate;
+      }
+      named.put(
+          new ServiceSpec.Port(name, port.protocol(), port.port(), port.targetPort(), 0),
+          appProtocol);
+    });
+    return named;
+  }
 
-    public String namespace() {
-        return exporters.getFirst().spec().namespace();
-    }
+  private static String generatedName(ServiceSpec.Port port) {
+    return port.protocol().toLowerCase(Locale.ROOT) + "-" + port.port();
+  }
 
-    public String name() {
-        return exporters.getFirst().spec().name();
-    }
-
-    public boolean isHeadless() {
-        return exporters.getFirst().isHeadless();
-    }
-
-    /** Returns the session affinity timeout in seconds, or 0 if there is no session affinity. */
-    public int affinitySeconds() {
-        return exporters.getFirst().spec().affinitySeconds();
-    }
-
-    /** Returns the oldest export, whose properties apply to all clusters. */
-    public ServiceExportSettings oldest() {
-        return exportOf(exporters.getFirst());
-    }
-
-    /** Returns whether the {@code internalTrafficPolicy} is {@code Local}. */
-    public boolean internalLocal() {
-        return oldest().internalLocal();
-    }
-
-    /** Returns the {@code trafficDistribution}, or an empty string if there is none. */
-    public String trafficDistribution() {
-        return oldest().trafficDistribution();
-    }
-
-    public SortedMap<String, String> labels() {
-        return oldest().labels();
-    }
-
-    public SortedMap<String, String> annotations() {
-        return oldest().annotations();
-    }
-
-    /** Returns the IP families of all exports, the primary family of the oldest export first. */
-    public List<IpFamily> families() {
-        return exporters.stream()
-                .flatMap(each -> exportOf(each).families().stream())
-                .distinct()
-                .toList();
-    }
-
-    /**
-     * Returns the ClusterSet IPs: the addresses of the derived Service whose IP family an export
-     * has. A headless Service has none, even while its previous derived Service still exists.
-     *
-     * @param derived the derived Service in the own cluster, or null if it does not exist
-     */
-    public List<IpAddress> addresses(@Nullable ServiceSpec derived) {
-        var families = families();
-        return derived == null || isHeadless()
-                ? List.of()
-                : derived.clusterIps().stream()
-                        .filter(each -> families.contains(IpFamily.of(each)))
-                        .toList();
-    }
-
-    /**
-     * Returns the endpoints of all exporters that their {@link #hasFamily IP families} permit.
-     * {@link ExportedEndpoint#target} leads each port only to the clusters that have its protocol
-     * and number.
-     */
-    public List<ExportedEndpoint> endpoints() {
-        return exporters.stream()
-                .flatMap(each -> each.endpoints().stream())
-                .filter(each -> hasFamily(each.exporter(), each.address()))
-                .toList();
-    }
-
-    /**
-     * Returns whether an exporter's Service has the IP family of an address. A single-stack Service
-     * can have endpoints of the other family, because a node that adds a pod during an outage
-     * reports all addresses of that pod.
-     */
-    public static boolean hasFamily(Exporter exporter, IpAddress address) {
-        return exportOf(exporter).families().contains(IpFamily.of(address));
-    }
-
-    /** Returns the ports of {@link #appProtocols}. */
-    public SortedSet<ServiceSpec.Port> ports() {
-        return new TreeSet<>(appProtocols().keySet());
-    }
-
-    /**
-     * Returns the union of the ports, each with its {@code appProtocol} or an empty string. A port
-     * is omitted if an older export has a port with its name, or with its protocol and number.
-     * Kubernetes requires names if there are several ports, so a port without a name is then named
-     * after its protocol and number.
-     */
-    public SequencedMap<ServiceSpec.Port, String> appProtocols() {
-        var names = new HashSet<String>();
-        var numbers = new HashSet<String>();
-        var union = new LinkedHashMap<ServiceSpec.Port, String>();
-        for (var each : exporters) {
-            for (var port : each.spec().ports()) {
-                if (!names.contains(port.name()) && numbers.add(generatedName(port))) {
-                    names.add(port.name());
-                    union.put(port, exportOf(each).appProtocols().getOrDefault(port.name(), ""));
-                }
-            }
-        }
-        if (union.size() == 1 || !names.contains("")) {
-            return union;
-        }
-        var named = new LinkedHashMap<ServiceSpec.Port, String>();
-        union.forEach((port, appProtocol) -> {
-            var name = port.name();
-            for (int attempt = 0; name.isEmpty(); attempt++) {
-                var candidate = generatedName(port) + (attempt == 0 ? "" : "-" + attempt);
-                name = names.contains(candidate) ? "" : candidate;
-            }
-            named.put(
-                    new ServiceSpec.Port(name, port.protocol(), port.port(), port.targetPort(), 0),
-                    appProtocol);
-        });
-        return named;
-    }
-
-    private static String generatedName(ServiceSpec.Port port) {
-        return port.protocol().toLowerCase(Locale.ROOT) + "-" + port.port();
-    }
-
-    /** Returns the conflicts, which belong in the condition of every ServiceExport of this name. */
-    public List<Conflict> conflicts() {
-        return exporters.size() == 1 ? List.of() : new ExportConflictFinder(this).find();
-    }
+  /** Returns the conflicts, which belong in the condition of every ServiceExport of this name. */
+  public List<Conflict> conflicts() {
+    return exporters.size() == 1 ? List.of() : new ExportConflictFinder(this).find();
+  }
 }

@@ -17,54 +17,51 @@ import java.util.TreeMap;
  *     ExportLimitCheck#MAX_BACKENDS}, by cluster name
  */
 public record TrustedExports(
-        SortedMap<String, SortedMap<String, TrustedServices>> copies,
-        SortedMap<String, String> problems) {
-    public static final TrustedExports NONE = new TrustedExports(new TreeMap<>(), new TreeMap<>());
+    SortedMap<String, SortedMap<String, TrustedServices>> copies,
+    SortedMap<String, String> problems) {
+  public static final TrustedExports NONE = new TrustedExports(new TreeMap<>(), new TreeMap<>());
 
-    public TrustedExports {
-        copies = Immutable.sortedMap(copies);
-        problems = Immutable.sortedMap(problems);
-    }
+  public TrustedExports {
+    copies = Immutable.sortedMap(copies);
+    problems = Immutable.sortedMap(problems);
+  }
 
-    /** Returns the non-empty copies of one cluster's exports, by connector name. */
-    public SortedMap<String, TrustedServices> of(String cluster) {
-        return copies.getOrDefault(cluster, Collections.emptySortedMap());
-    }
+  /** Returns the non-empty copies of one cluster's exports, by connector name. */
+  public SortedMap<String, TrustedServices> of(String cluster) {
+    return copies.getOrDefault(cluster, Collections.emptySortedMap());
+  }
 
-    /** Returns the Services that one connector exports. */
-    public TrustedServices of(String cluster, String connector) {
-        return of(cluster).getOrDefault(connector, TrustedServices.NONE);
-    }
+  /** Returns the Services that one connector exports. */
+  public TrustedServices of(String cluster, String connector) {
+    return of(cluster).getOrDefault(connector, TrustedServices.NONE);
+  }
 
-    /** Returns a snapshot in which one connector's copy is replaced. */
-    public TrustedExports with(String cluster, String connector, TrustedServices services) {
-        var byConnector = new TreeMap<>(of(cluster));
-        byConnector.compute(connector, (_, _) -> services.isEmpty() ? null : services);
-        var all = new TreeMap<>(copies);
-        all.compute(
-                cluster,
-                (_, _) ->
-                        byConnector.isEmpty()
-                                ? null
-                                : Collections.unmodifiableSortedMap(byConnector));
-        return new TrustedExports(all, problems);
-    }
+  /** Returns a snapshot in which one connector's copy is replaced. */
+  public TrustedExports with(String cluster, String connector, TrustedServices services) {
+    var byConnector = new TreeMap<>(of(cluster));
+    byConnector.compute(connector, (_, _) -> services.isEmpty() ? null : services);
+    var all = new TreeMap<>(copies);
+    all.compute(
+        cluster,
+        (_, _) -> byConnector.isEmpty() ? null : Collections.unmodifiableSortedMap(byConnector));
+    return new TrustedExports(all, problems);
+  }
 
-    TrustedExports withProblem(String cluster, String problem) {
-        var all = new TreeMap<>(problems);
-        all.put(cluster, problem);
-        return new TrustedExports(copies, all);
-    }
+  TrustedExports withProblem(String cluster, String problem) {
+    var all = new TreeMap<>(problems);
+    all.put(cluster, problem);
+    return new TrustedExports(copies, all);
+  }
 
-    TrustedExports without(String cluster) {
-        var all = new TreeMap<>(copies);
-        all.remove(cluster);
-        var otherProblems = new TreeMap<>(problems);
-        otherProblems.remove(cluster);
-        return new TrustedExports(all, otherProblems);
-    }
+  TrustedExports without(String cluster) {
+    var all = new TreeMap<>(copies);
+    all.remove(cluster);
+    var otherProblems = new TreeMap<>(problems);
+    otherProblems.remove(cluster);
+    return new TrustedExports(all, otherProblems);
+  }
 
-    public boolean isEmpty() {
-        return copies.isEmpty();
-    }
+  public boolean isEmpty() {
+    return copies.isEmpty();
+  }
 }

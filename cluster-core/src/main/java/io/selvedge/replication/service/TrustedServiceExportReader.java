@@ -36,157 +36,155 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class TrustedServiceExportReader {
-    private final Set<RecordSlot> changed = new HashSet<>();
-    private final Map<String, ValidationInputs> limits = new HashMap<>();
-    private ClusterSetView clusterSet = ClusterSetView.NONE;
+  private final Set<RecordSlot> changed = new HashSet<>();
+  private final Map<String, ValidationInputs> limits = new HashMap<>();
+  private ClusterSetView clusterSet = ClusterSetView.NONE;
 
-    /**
-     * All valid exports. Services over the budget remain encoded here, because they may fit later.
-     */
-    private TrustedExports exports = TrustedExports.NONE;
+  /**
+   * All valid exports. Services over the budget remain encoded here, because they may fit later.
+   */
+  private TrustedExports exports = TrustedExports.NONE;
 
-    private TrustedExports withinBudget = TrustedExports.NONE;
+  private TrustedExports withinBudget = TrustedExports.NONE;
 
-    /** The inputs that determine which exports of a cluster are valid. */
-    private record ValidationInputs(
-            SortedSet<Cidr> podCidrs,
-            AddressTranslation translation,
-            SortedSet<String> namespaces,
-            Map<String, RecordPublicKey> writers) {
-        static ValidationInputs of(TrustedMemberCluster cluster, AddressTranslation translation) {
-            var writers = new TreeMap<String, RecordPublicKey>();
-            cluster.connectors().forEach(each -> writers.put(each.name(), each.recordKey()));
-            return new ValidationInputs(
-                    cluster.published().podCidrs(),
-                    translation,
-                    cluster.admission().exportNamespaces(),
-                    writers);
-        }
+  /** The inputs that determine which exports of a cluster are valid. */
+  private record ValidationInputs(
+      SortedSet<Cidr> podCidrs,
+      AddressTranslation translation,
+      SortedSet<String> namespaces,
+      Map<String, RecordPublicKey> writers) {
+    static ValidationInputs of(TrustedMemberCluster cluster, AddressTranslation translation) {
+      var writers = new TreeMap<String, RecordPublicKey>();
+      cluster.connectors().forEach(each -> writers.put(each.name(), each.recordKey()));
+      return new ValidationInputs(
+          cluster.published().podCidrs(),
+          translation,
+          cluster.admission().exportNamespaces(),
+          writers);
     }
+  }
 
-    /** Marks a record as changed after it was stored or removed. Ignores all but exports. */
-    public void markChanged(SignedRecord record) {
-        if (record.scope() instanceof Scope.OfExports(var cluster)
-                && limits.containsKey(cluster)
-                && record.type().equals(RecordType.EXPORTED_SERVICE)) {
-            changed.add(record.slot());
-        }
+  /** Marks a record as changed after it was stored or removed. Ignores all but exports. */
+  public void markChanged(SignedRecord record) {
+    if (record.scope() instanceof Scope.OfExports(var cluster)
+        && limits.containsKey(cluster)
+        && record.type().equals(RecordType.EXPORTED_SERVICE)) {
+      changed.add(record.slot());
     }
+  }
 
-    /**
-     * Returns the current trusted exports, or null if nothing has changed since the last call.
-     * Before the first call, the exports are {@link TrustedExports#NONE}.
-     */
-    @SuppressWarnings("ReferenceEquality") // each object is replaced only when it changes
-    public @Nullable TrustedExports read(IndexedRecordSet stored, ClusterSetView now) {
-        if (now == clusterSet && changed.isEmpty()) {
-            return null;
-        }
-        var before = exports;
-        if (now != clusterSet) {
-            clusterSet = now;
-            updateLimits(stored);
-        }
-        changed.stream()
-                .collect(Collectors.groupingBy(slot -> ((Scope.OfExports) slot.scope()).cluster()))
-                .forEach((cluster, slots) -> apply(cluster, slots, stored));
-        changed.clear();
-        if (exports == before) {
-            return null;
-        }
-        Immutable.union(before.copies().keySet(), exports.copies().keySet()).stream()
-                .filter(cluster -> exports.of(cluster) != before.of(cluster))
-                .forEach(this::applyBudget);
-        return withinBudget;
+  /**
+   * Returns the current trusted exports, or null if nothing has changed since the last call. Before
+   * the first call, the exports are {@link TrustedExports#NONE}.
+   */
+  @SuppressWarnings("ReferenceEquality") // each object is replaced only when it changes
+  public @Nullable TrustedExports read(IndexedRecordSet stored, ClusterSetView now) {
+    if (now == clusterSet && changed.isEmpty()) {
+      return null;
     }
+    var before = exports;
+    if (now != clusterSet) {
+      clusterSet = now;
+      updateLimits(stored);
+    }
+    changed.stream()
+        .collect(Collectors.groupingBy(slot -> ((Scope.OfExports) slot.scope()).cluster()))
+        .forEach((cluster, slots) -> apply(cluster, slots, stored));
+    changed.clear();
+    if (exports == before) {
+      return null;
+    }
+    Immutable.union(before.copies().keySet(), exports.copies().keySet()).stream()
+        .filter(cluster -> exports.of(cluster) != before.of(cluster))
+        .forEach(this::applyBudget);
+    return withinBudget;
+  }
 
-    /**
-     * Limits a cluster's exports, regardless of the order in which their records arrived. Each
-     * connector's copy has the whole budget, because a node imports only one copy at a time.
-     */
-    private void applyBudget(String cluster) {
-        withinBudget = withinBudget.without(cluster);
-        long budget =
-                cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimitCheck.MAX_BACKENDS;
-        var omitted = new TreeSet<String>();
-        exports.of(cluster)
-                .forEach((connector, services) -> {
-                    var excess = services.overBudget(budget);
-                    omitted.addAll(excess);
-                    withinBudget = withinBudget.with(cluster, connector, services.without(excess));
-                });
-        if (!omitted.isEmpty()) {
-            withinBudget =
-                    withinBudget.withProblem(
-                            cluster,
-                            ("the exports of cluster %s exceed the limit of %d backends (ports times endpoints), so this cluster"
-                                            + " omits %d of those Services, such as %s: export fewer Services, ports or endpoints from %s")
-                                    .formatted(
-                                            cluster,
-                                            ExportLimitCheck.MAX_BACKENDS,
-                                            omitted.size(),
-                                            omitted.first(),
-                                            cluster));
-        }
+  /**
+   * Limits a cluster's exports, regardless of the order in which their records arrived. Each
+   * connector's copy has the whole budget, because a node imports only one copy at a time.
+   */
+  private void applyBudget(String cluster) {
+    withinBudget = withinBudget.without(cluster);
+    long budget =
+        cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimitCheck.MAX_BACKENDS;
+    var omitted = new TreeSet<String>();
+    exports
+        .of(cluster)
+        .forEach((connector, services) -> {
+          var excess = services.overBudget(budget);
+          omitted.addAll(excess);
+          withinBudget = withinBudget.with(cluster, connector, services.without(excess));
+        });
+    if (!omitted.isEmpty()) {
+      withinBudget =
+          withinBudget.withProblem(
+              cluster,
+              ("the exports of cluster %s exceed the limit of %d backends (ports times endpoints),"
+                      + " so this cluster omits %d of those Services, such as %s: export fewer"
+                      + " Services, ports or endpoints from %s")
+                  .formatted(
+                      cluster,
+                      ExportLimitCheck.MAX_BACKENDS,
+                      omitted.size(),
+                      omitted.first(),
+                      cluster));
     }
+  }
 
-    private void updateLimits(IndexedRecordSet stored) {
-        for (var name : Immutable.union(limits.keySet(), clusterSet.clusters().keySet())) {
-            var cluster = clusterSet.clusters().get(name);
-            var current =
-                    cluster == null ? null : ValidationInputs.of(cluster, clusterSet.translation());
-            if (!Objects.equals(current, limits.get(name))) {
-                limits.compute(name, (_, _) -> current);
-                exports = exports.of(name).isEmpty() ? exports : exports.without(name);
-                stored.records(new Scope.OfExports(name)).forEach(this::markChanged);
-            }
-        }
+  private void updateLimits(IndexedRecordSet stored) {
+    for (var name : Immutable.union(limits.keySet(), clusterSet.clusters().keySet())) {
+      var cluster = clusterSet.clusters().get(name);
+      var current = cluster == null ? null : ValidationInputs.of(cluster, clusterSet.translation());
+      if (!Objects.equals(current, limits.get(name))) {
+        limits.compute(name, (_, _) -> current);
+        exports = exports.of(name).isEmpty() ? exports : exports.without(name);
+        stored.records(new Scope.OfExports(name)).forEach(this::markChanged);
+      }
     }
+  }
 
-    private void apply(String cluster, List<RecordSlot> slots, IndexedRecordSet stored) {
-        var current = limits.get(cluster);
-        if (current == null) {
-            return;
-        }
-        current.writers()
-                .forEach((connector, key) -> {
-                    var written =
-                            slots.stream()
-                                    .filter(slot ->
-                                            slot.writer().equals(key)
-                                                    && slot.subject().cluster().equals(cluster))
-                                    .toList();
-                    if (!written.isEmpty()) {
-                        var change = exports.of(cluster, connector).toBuilder();
-                        written.forEach(slot -> apply(slot, stored.records(slot), change));
-                        exports = exports.with(cluster, connector, change.build());
-                    }
-                });
+  private void apply(String cluster, List<RecordSlot> slots, IndexedRecordSet stored) {
+    var current = limits.get(cluster);
+    if (current == null) {
+      return;
     }
+    current
+        .writers()
+        .forEach((connector, key) -> {
+          var written =
+              slots.stream()
+                  .filter(
+                      slot -> slot.writer().equals(key) && slot.subject().cluster().equals(cluster))
+                  .toList();
+          if (!written.isEmpty()) {
+            var change = exports.of(cluster, connector).toBuilder();
+            written.forEach(slot -> apply(slot, stored.records(slot), change));
+            exports = exports.with(cluster, connector, change.build());
+          }
+        });
+  }
 
-    /** Applies the records of one slot. Two records with the same version are both skipped. */
-    private void apply(
-            RecordSlot slot, List<SignedRecord> records, TrustedServices.Builder change) {
-        var part = ExportedService.partOf(slot.subject());
-        var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
-        if (part == null) {
-            return;
-        }
-        if (record != null
-                && record.payload() instanceof ExportedService(var spec)
-                && ExportLimitCheck.violation(record, clusterSet) == null) {
-            // A hostile writer can set fields that an export must not have.
-            var isTombstone = spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()));
-            change.put(
-                    part,
-                    isTombstone
-                            ? null
-                            : clusterSet
-                                    .translation()
-                                    .toLocal(ExportedService.of(spec, spec.pods()).spec()),
-                    record.header().version());
-        } else {
-            change.put(part, null, new RecordVersion(0, 0));
-        }
+  /** Applies the records of one slot. Two records with the same version are both skipped. */
+  private void apply(RecordSlot slot, List<SignedRecord> records, TrustedServices.Builder change) {
+    var part = ExportedService.partOf(slot.subject());
+    var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
+    if (part == null) {
+      return;
     }
+    if (record != null
+        && record.payload() instanceof ExportedService(var spec)
+        && ExportLimitCheck.violation(record, clusterSet) == null) {
+      // A hostile writer can set fields that an export must not have.
+      var isTombstone = spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()));
+      change.put(
+          part,
+          isTombstone
+              ? null
+              : clusterSet.translation().toLocal(ExportedService.of(spec, spec.pods()).spec()),
+          record.header().version());
+    } else {
+      change.put(part, null, new RecordVersion(0, 0));
+    }
+  }
 }

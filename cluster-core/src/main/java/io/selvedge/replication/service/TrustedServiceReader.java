@@ -26,84 +26,80 @@ import org.jspecify.annotations.Nullable;
  * changes. Not thread-safe.
  */
 public final class TrustedServiceReader {
-    private static final RecordVersion NONE = new RecordVersion(0, 0);
+  private static final RecordVersion NONE = new RecordVersion(0, 0);
 
-    private final Set<Subject> changed = new HashSet<>();
-    private TrustedServices services = TrustedServices.NONE;
-    private @Nullable List<RecordPublicKey> writers;
+  private final Set<Subject> changed = new HashSet<>();
+  private TrustedServices services = TrustedServices.NONE;
+  private @Nullable List<RecordPublicKey> writers;
 
-    /** Marks a service record as changed after it was stored or removed. */
-    public void markChanged(SignedRecord record) {
-        if (writers != null) {
-            changed.add(record.subject());
-        }
+  /** Marks a service record as changed after it was stored or removed. */
+  public void markChanged(SignedRecord record) {
+    if (writers != null) {
+      changed.add(record.subject());
     }
+  }
 
-    /** Returns the current trusted services, or null if nothing has changed since the last call. */
-    public @Nullable TrustedServices read(IndexedRecordSet stored, TrustedAuthorities trust) {
-        var authorities = trust.activeAuthorities();
-        boolean rebuild = !authorities.equals(writers);
-        if (!rebuild && changed.isEmpty()) {
-            return null;
-        }
-        var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
-        if (rebuild) {
-            Scope.OfService.SHARDS.forEach(
-                    shard -> apply(stored.records(shard), authorities, change));
-        } else {
-            changed.forEach(subject -> apply(subject, stored, authorities, change));
-        }
-        changed.clear();
-        writers = authorities;
-        services = change.build();
-        return services;
+  /** Returns the current trusted services, or null if nothing has changed since the last call. */
+  public @Nullable TrustedServices read(IndexedRecordSet stored, TrustedAuthorities trust) {
+    var authorities = trust.activeAuthorities();
+    boolean rebuild = !authorities.equals(writers);
+    if (!rebuild && changed.isEmpty()) {
+      return null;
     }
+    var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
+    if (rebuild) {
+      Scope.OfService.SHARDS.forEach(shard -> apply(stored.records(shard), authorities, change));
+    } else {
+      changed.forEach(subject -> apply(subject, stored, authorities, change));
+    }
+    changed.clear();
+    writers = authorities;
+    services = change.build();
+    return services;
+  }
 
-    private static void apply(
-            Subject subject,
-            IndexedRecordSet stored,
-            List<RecordPublicKey> authorities,
-            TrustedServices.Builder change) {
-        var part = ServiceRecordSplitter.of(subject);
-        if (part != null) {
-            var candidates = new ArrayList<SignedRecord>();
-            for (var writer : authorities) {
-                candidates.addAll(
-                        stored.records(
-                                new RecordSlot(
-                                        Scope.OfService.of(part),
-                                        RecordType.SERVICE_SPEC,
-                                        subject,
-                                        writer)));
-            }
-            apply(candidates, authorities, change.put(part, null, NONE));
-        }
+  private static void apply(
+      Subject subject,
+      IndexedRecordSet stored,
+      List<RecordPublicKey> authorities,
+      TrustedServices.Builder change) {
+    var part = ServiceRecordSplitter.of(subject);
+    if (part != null) {
+      var candidates = new ArrayList<SignedRecord>();
+      for (var writer : authorities) {
+        candidates.addAll(
+            stored.records(
+                new RecordSlot(
+                    Scope.OfService.of(part), RecordType.SERVICE_SPEC, subject, writer)));
+      }
+      apply(candidates, authorities, change.put(part, null, NONE));
     }
+  }
 
-    /**
-     * Applies service records so that the record of the highest-priority authority wins. If an
-     * authority signed two conflicting records with the same version, both are skipped.
-     */
-    private static void apply(
-            List<SignedRecord> records,
-            List<RecordPublicKey> authorities,
-            TrustedServices.Builder change) {
-        for (var writer : authorities.reversed()) {
-            var bySlot =
-                    records.stream()
-                            .filter(record -> record.writer().equals(writer))
-                            .collect(Collectors.groupingBy(SignedRecord::slotHash));
-            for (var slot : bySlot.values()) {
-                var record = slot.getFirst();
-                var part = ServiceRecordSplitter.of(record.subject());
-                if (slot.size() == 1
-                        && part != null
-                        && record.scope().equals(Scope.OfService.of(part))
-                        && record.decodePayload() instanceof ServiceSpec spec
-                        && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
-                    change.put(part, spec, record.version());
-                }
-            }
+  /**
+   * Applies service records so that the record of the highest-priority authority wins. If an
+   * authority signed two conflicting records with the same version, both are skipped.
+   */
+  private static void apply(
+      List<SignedRecord> records,
+      List<RecordPublicKey> authorities,
+      TrustedServices.Builder change) {
+    for (var writer : authorities.reversed()) {
+      var bySlot =
+          records.stream()
+              .filter(record -> record.writer().equals(writer))
+              .collect(Collectors.groupingBy(SignedRecord::slotHash));
+      for (var slot : bySlot.values()) {
+        var record = slot.getFirst();
+        var part = ServiceRecordSplitter.of(record.subject());
+        if (slot.size() == 1
+            && part != null
+            && record.scope().equals(Scope.OfService.of(part))
+            && record.decodePayload() instanceof ServiceSpec spec
+            && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
+          change.put(part, spec, record.version());
         }
+      }
     }
+  }
 }

@@ -7,13 +7,13 @@ import java.util.Comparator;
 
 /** Ranks conflicting records from different authorities: the root wins, and then the lower key. */
 record AuthorityPriority(boolean isRoot, RecordPublicKey writer)
-        implements Comparable<AuthorityPriority> {
-    private static final Comparator<AuthorityPriority> ORDER =
-            Comparator.comparing(AuthorityPriority::isRoot, Comparator.reverseOrder())
-                    .thenComparing(AuthorityPriority::writer);
+    implements Comparable<AuthorityPriority> {
+  private static final Comparator<AuthorityPriority> ORDER =
+      Comparator.comparing(AuthorityPriority::isRoot, Comparator.reverseOrder())
+          .thenComparing(AuthorityPriority::writer);
 
-    @Override
-    public int compareTo(AuthorityPriority other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(AuthorityPriority other) {
+    return ORDER.compare(this, other);
+  }
 }

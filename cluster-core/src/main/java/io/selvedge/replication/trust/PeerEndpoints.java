@@ -26,123 +26,121 @@ import org.jspecify.annotations.Nullable;
  * preferred.
  */
 record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
-    static final PeerEndpoints NONE = new PeerEndpoints(PersistentSortedMap.empty());
+  static final PeerEndpoints NONE = new PeerEndpoints(PersistentSortedMap.empty());
 
-    /** The network location of one node. */
-    record Location(
-            @Nullable TrustedPayload<Endpoint> endpoint,
-            @Nullable TrustedPayload<ObservedNatEndpoint> observation,
-            @Nullable TrustedPayload<NatMapping> mapping,
-            @Nullable TrustedPayload<ActiveConnectors> connectors) {
-        static final Location UNKNOWN = new Location(null, null, null, null);
+  /** The network location of one node. */
+  record Location(
+      @Nullable TrustedPayload<Endpoint> endpoint,
+      @Nullable TrustedPayload<ObservedNatEndpoint> observation,
+      @Nullable TrustedPayload<NatMapping> mapping,
+      @Nullable TrustedPayload<ActiveConnectors> connectors) {
+    static final Location UNKNOWN = new Location(null, null, null, null);
+  }
+
+  /**
+   * Returns a copy in which the entries for the given nodes are recomputed from the stored records.
+   */
+  PeerEndpoints with(
+      Collection<Subject> nodes,
+      Map<Scope, List<DecodedRecord>> stored,
+      GrantIndex grants,
+      ReservedAddressMatcher overlay) {
+    var changes = new TreeMap<Subject, @Nullable Location>();
+    for (var node : nodes) {
+      var records = stored.getOrDefault(new Scope.OfNode(node), List.of());
+      var active = selfReported(ActiveConnectors.class, node, records, grants);
+      var location =
+          new Location(
+              endpointOf(node, records, grants, overlay),
+              observationOf(node, records, active, grants, overlay),
+              mappingOf(node, records, grants, overlay),
+              active);
+      changes.put(node, location.equals(Location.UNKNOWN) ? null : location);
     }
+    return new PeerEndpoints(locations.withAll(changes));
+  }
 
-    /**
-     * Returns a copy in which the entries for the given nodes are recomputed from the stored
-     * records.
-     */
-    PeerEndpoints with(
-            Collection<Subject> nodes,
-            Map<Scope, List<DecodedRecord>> stored,
-            GrantIndex grants,
-            ReservedAddressMatcher overlay) {
-        var changes = new TreeMap<Subject, @Nullable Location>();
-        for (var node : nodes) {
-            var records = stored.getOrDefault(new Scope.OfNode(node), List.of());
-            var active = selfReported(ActiveConnectors.class, node, records, grants);
-            var location =
-                    new Location(
-                            endpointOf(node, records, grants, overlay),
-                            observationOf(node, records, active, grants, overlay),
-                            mappingOf(node, records, grants, overlay),
-                            active);
-            changes.put(node, location.equals(Location.UNKNOWN) ? null : location);
+  Location of(Subject node) {
+    return Objects.requireNonNullElse(locations.get(node), Location.UNKNOWN);
+  }
+
+  private static @Nullable TrustedPayload<Endpoint> endpointOf(
+      Subject node,
+      List<DecodedRecord> records,
+      GrantIndex grants,
+      ReservedAddressMatcher overlay) {
+    var reported = selfReported(Endpoint.class, node, records, grants);
+    return reported == null
+        ? null
+        : new TrustedPayload<>(overlay.removeFrom(reported.payload()), reported.record());
+  }
+
+  private static @Nullable TrustedPayload<NatMapping> mappingOf(
+      Subject node,
+      List<DecodedRecord> records,
+      GrantIndex grants,
+      ReservedAddressMatcher overlay) {
+    var reported = selfReported(NatMapping.class, node, records, grants);
+    return reported != null
+            && !reported.payload().address().isV6()
+            && reported.payload().address().isRoutable()
+            && !overlay.covers(reported.payload().address())
+        ? reported
+        : null;
+  }
+
+  private static <P extends Payload> @Nullable TrustedPayload<P> selfReported(
+      Class<P> kind, Subject node, List<DecodedRecord> records, GrantIndex grants) {
+    DecodedRecord newest = null;
+    for (var record : records) {
+      if (kind.isInstance(record.payload())
+          && node.equals(author(record, node, grants))
+          && (newest == null
+              || record.header().version().compareTo(newest.header().version()) > 0)) {
+        newest = record;
+      }
+    }
+    return newest == null
+        ? null
+        : TrustedPayload.of(kind.cast(newest.payload()), node, newest.header().version());
+  }
+
+  private static @Nullable TrustedPayload<ObservedNatEndpoint> observationOf(
+      Subject node,
+      List<DecodedRecord> records,
+      @Nullable TrustedPayload<ActiveConnectors> active,
+      GrantIndex grants,
+      ReservedAddressMatcher overlay) {
+    var order =
+        Comparator.<Subject, Boolean>comparing(
+                each -> active != null && !active.payload().connectors().contains(each))
+            .thenComparing(Comparator.naturalOrder());
+    Subject first = null;
+    TrustedPayload<ObservedNatEndpoint> trusted = null;
+    for (var record : records) {
+      if (record.payload() instanceof ObservedNatEndpoint observation
+          && !overlay.covers(observation.address())) {
+        var author = author(record, node, grants);
+        var grant = author == null ? null : grants.trusted(author);
+        if (author != null
+            && grant != null
+            && grant.payload().isConnector()
+            && (first == null || order.compare(author, first) < 0)) {
+          first = author;
+          trusted = TrustedPayload.of(observation, node, record.header().version());
         }
-        return new PeerEndpoints(locations.withAll(changes));
+      }
     }
+    return trusted;
+  }
 
-    Location of(Subject node) {
-        return Objects.requireNonNullElse(locations.get(node), Location.UNKNOWN);
-    }
-
-    private static @Nullable TrustedPayload<Endpoint> endpointOf(
-            Subject node,
-            List<DecodedRecord> records,
-            GrantIndex grants,
-            ReservedAddressMatcher overlay) {
-        var reported = selfReported(Endpoint.class, node, records, grants);
-        return reported == null
-                ? null
-                : new TrustedPayload<>(overlay.removeFrom(reported.payload()), reported.record());
-    }
-
-    private static @Nullable TrustedPayload<NatMapping> mappingOf(
-            Subject node,
-            List<DecodedRecord> records,
-            GrantIndex grants,
-            ReservedAddressMatcher overlay) {
-        var reported = selfReported(NatMapping.class, node, records, grants);
-        return reported != null
-                        && !reported.payload().address().isV6()
-                        && reported.payload().address().isRoutable()
-                        && !overlay.covers(reported.payload().address())
-                ? reported
-                : null;
-    }
-
-    private static <P extends Payload> @Nullable TrustedPayload<P> selfReported(
-            Class<P> kind, Subject node, List<DecodedRecord> records, GrantIndex grants) {
-        DecodedRecord newest = null;
-        for (var record : records) {
-            if (kind.isInstance(record.payload())
-                    && node.equals(author(record, node, grants))
-                    && (newest == null
-                            || record.header().version().compareTo(newest.header().version())
-                                    > 0)) {
-                newest = record;
-            }
-        }
-        return newest == null
-                ? null
-                : TrustedPayload.of(kind.cast(newest.payload()), node, newest.header().version());
-    }
-
-    private static @Nullable TrustedPayload<ObservedNatEndpoint> observationOf(
-            Subject node,
-            List<DecodedRecord> records,
-            @Nullable TrustedPayload<ActiveConnectors> active,
-            GrantIndex grants,
-            ReservedAddressMatcher overlay) {
-        var order =
-                Comparator.<Subject, Boolean>comparing(each ->
-                                active != null && !active.payload().connectors().contains(each))
-                        .thenComparing(Comparator.naturalOrder());
-        Subject first = null;
-        TrustedPayload<ObservedNatEndpoint> trusted = null;
-        for (var record : records) {
-            if (record.payload() instanceof ObservedNatEndpoint observation
-                    && !overlay.covers(observation.address())) {
-                var author = author(record, node, grants);
-                var grant = author == null ? null : grants.trusted(author);
-                if (author != null
-                        && grant != null
-                        && grant.payload().isConnector()
-                        && (first == null || order.compare(author, first) < 0)) {
-                    first = author;
-                    trusted = TrustedPayload.of(observation, node, record.header().version());
-                }
-            }
-        }
-        return trusted;
-    }
-
-    /**
-     * Returns the node that wrote a record about {@code node}, or null unless both have trusted
-     * grants.
-     */
-    private static @Nullable Subject author(DecodedRecord record, Subject node, GrantIndex grants) {
-        return record.subject().equals(node) && grants.trusted(node) != null
-                ? grants.writerOf(record.writer())
-                : null;
-    }
+  /**
+   * Returns the node that wrote a record about {@code node}, or null unless both have trusted
+   * grants.
+   */
+  private static @Nullable Subject author(DecodedRecord record, Subject node, GrantIndex grants) {
+    return record.subject().equals(node) && grants.trusted(node) != null
+        ? grants.writerOf(record.writer())
+        : null;
+  }
 }

@@ -20,57 +20,56 @@ import java.util.Collection;
  * otherwise only the nodes that received both records in time would have them.
  */
 public final class RecordGcRules {
-    private final TrustedAuthorities trust;
-    private final LiveRecordRosters rosters;
-    private final boolean nodeRemoved;
+  private final TrustedAuthorities trust;
+  private final LiveRecordRosters rosters;
+  private final boolean nodeRemoved;
 
-    private RecordGcRules(
-            TrustedAuthorities trust, LiveRecordRosters rosters, boolean nodeRemoved) {
-        this.trust = trust;
-        this.rosters = rosters;
-        this.nodeRemoved = nodeRemoved;
-    }
+  private RecordGcRules(TrustedAuthorities trust, LiveRecordRosters rosters, boolean nodeRemoved) {
+    this.trust = trust;
+    this.rosters = rosters;
+    this.nodeRemoved = nodeRemoved;
+  }
 
-    static RecordGcRules forScope(
-            Scope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
-        var rosters = LiveRecordRosters.of(records);
-        boolean nodeRemoved =
-                scope instanceof Scope.OfNode(var node)
-                        && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
-                                == LiveRecordRosters.LookupResult.NO
-                        && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
-        return new RecordGcRules(trust, rosters, nodeRemoved);
-    }
+  static RecordGcRules forScope(
+      Scope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
+    var rosters = LiveRecordRosters.of(records);
+    boolean nodeRemoved =
+        scope instanceof Scope.OfNode(var node)
+            && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
+                == LiveRecordRosters.LookupResult.NO
+            && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
+    return new RecordGcRules(trust, rosters, nodeRemoved);
+  }
 
-    private static boolean isLiveGrant(
-            DecodedRecord record, LiveRecordRosters rosters, TrustedAuthorities trust) {
-        return record.payload() instanceof NodeGrant
-                && record.header().scope().equals(new Scope.OfNode(record.subject()))
-                && trust.isActiveAuthority(record.writer())
-                && !rosters.isDeleted(record.header());
-    }
+  private static boolean isLiveGrant(
+      DecodedRecord record, LiveRecordRosters rosters, TrustedAuthorities trust) {
+    return record.payload() instanceof NodeGrant
+        && record.header().scope().equals(new Scope.OfNode(record.subject()))
+        && trust.isActiveAuthority(record.writer())
+        && !rosters.isDeleted(record.header());
+  }
 
-    /** Returns whether records of this type are never garbage-collected. */
-    public static boolean isPermanent(RecordType type) {
-        return type.equals(RecordType.REVOCATION)
-                || type.equals(RecordType.ROSTER)
-                || type.equals(RecordType.TRUST_BUNDLE);
-    }
+  /** Returns whether records of this type are never garbage-collected. */
+  public static boolean isPermanent(RecordType type) {
+    return type.equals(RecordType.REVOCATION)
+        || type.equals(RecordType.ROSTER)
+        || type.equals(RecordType.TRUST_BUNDLE);
+  }
 
-    /** Returns whether the scope belongs to a node that has been removed from the fabric. */
-    public boolean nodeRemoved() {
-        return nodeRemoved;
-    }
+  /** Returns whether the scope belongs to a node that has been removed from the fabric. */
+  public boolean nodeRemoved() {
+    return nodeRemoved;
+  }
 
-    /** Returns whether a record in this scope is garbage. */
-    public boolean isGarbage(SignedRecord record) {
-        var header = record.header();
-        if (isPermanent(header.type())) {
-            return false;
-        }
-        // A removed node may be granted again.
-        return trust.isRevoked(header.writer())
-                || rosters.isDeleted(header)
-                || (nodeRemoved && !header.type().equals(RecordType.NODE_GRANT));
+  /** Returns whether a record in this scope is garbage. */
+  public boolean isGarbage(SignedRecord record) {
+    var header = record.header();
+    if (isPermanent(header.type())) {
+      return false;
     }
+    // A removed node may be granted again.
+    return trust.isRevoked(header.writer())
+        || rosters.isDeleted(header)
+        || (nodeRemoved && !header.type().equals(RecordType.NODE_GRANT));
+  }
 }

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
  * addresses, and non-routable addresses.
  */
 record ReservedAddressMatcher(@Nullable FabricSettings settings) {
-    boolean covers(IpAddress address) {
-        return !address.isRoutable()
-                || (settings != null
-                        && (settings.fabricCidr().contains(address)
-                                || address.isWithin(settings.clusterCidrs())
-                                || address.isWithin(settings.serviceCidrs())));
-    }
+  boolean covers(IpAddress address) {
+    return !address.isRoutable()
+        || (settings != null
+            && (settings.fabricCidr().contains(address)
+                || address.isWithin(settings.clusterCidrs())
+                || address.isWithin(settings.serviceCidrs())));
+  }
 
-    Endpoint removeFrom(Endpoint endpoint) {
-        var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
-        return new Endpoint(underlay, endpoint.port(), endpoint.capability());
-    }
+  Endpoint removeFrom(Endpoint endpoint) {
+    var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
+    return new Endpoint(underlay, endpoint.port(), endpoint.capability());
+  }
 }

@@ -18,39 +18,39 @@ import java.util.TreeSet;
  * undo the revocation.
  */
 public final class RevokedKeyExtractor {
-    private static final String PREFIX = "key:";
+  private static final String PREFIX = "key:";
 
-    private RevokedKeyExtractor() {}
+  private RevokedKeyExtractor() {}
 
-    /**
-     * Decodes a record. A revocation with an unreadable payload is decoded as revoking the key in
-     * its subject.
-     */
-    public static Optional<DecodedRecord> decode(SignedRecord record) {
-        var decoded = record.decode();
-        if (decoded.isPresent() || !record.type().equals(RecordType.REVOCATION)) {
-            return decoded;
-        }
-        return keyInSubject(record.subject())
-                .map(key -> new DecodedRecord(record.header(), new Revocation(key, "unreadable")));
+  /**
+   * Decodes a record. A revocation with an unreadable payload is decoded as revoking the key in its
+   * subject.
+   */
+  public static Optional<DecodedRecord> decode(SignedRecord record) {
+    var decoded = record.decode();
+    if (decoded.isPresent() || !record.type().equals(RecordType.REVOCATION)) {
+      return decoded;
     }
+    return keyInSubject(record.subject())
+        .map(key -> new DecodedRecord(record.header(), new Revocation(key, "unreadable")));
+  }
 
-    /** Returns the keys that a revocation record revokes. */
-    static SortedSet<RecordPublicKey> keys(DecodedRecord record, Revocation revocation) {
-        var keys = new TreeSet<RecordPublicKey>();
-        keys.add(revocation.revoked());
-        keyInSubject(record.subject()).ifPresent(keys::add);
-        return keys;
-    }
+  /** Returns the keys that a revocation record revokes. */
+  static SortedSet<RecordPublicKey> keys(DecodedRecord record, Revocation revocation) {
+    var keys = new TreeSet<RecordPublicKey>();
+    keys.add(revocation.revoked());
+    keyInSubject(record.subject()).ifPresent(keys::add);
+    return keys;
+  }
 
-    private static Optional<RecordPublicKey> keyInSubject(Subject subject) {
-        if (!subject.uid().startsWith(PREFIX)) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(RecordPublicKey.ofHex(subject.uid().substring(PREFIX.length())));
-        } catch (IllegalArgumentException noKey) {
-            return Optional.empty();
-        }
+  private static Optional<RecordPublicKey> keyInSubject(Subject subject) {
+    if (!subject.uid().startsWith(PREFIX)) {
+      return Optional.empty();
     }
+    try {
+      return Optional.of(RecordPublicKey.ofHex(subject.uid().substring(PREFIX.length())));
+    } catch (IllegalArgumentException noKey) {
+      return Optional.empty();
+    }
+  }
 }

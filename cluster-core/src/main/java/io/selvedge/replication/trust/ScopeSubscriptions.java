@@ -16,58 +16,58 @@ import java.util.TreeSet;
  *     is then empty
  */
 public record ScopeSubscriptions(boolean all, SortedSet<Scope> scopes) {
-    public static final ScopeSubscriptions ALL =
-            new ScopeSubscriptions(true, Collections.emptySortedSet());
-    public static final ScopeSubscriptions NONE = of(Collections.emptySortedSet());
+  public static final ScopeSubscriptions ALL =
+      new ScopeSubscriptions(true, Collections.emptySortedSet());
+  public static final ScopeSubscriptions NONE = of(Collections.emptySortedSet());
 
-    public ScopeSubscriptions {
-        scopes = Collections.unmodifiableSortedSet(all ? new TreeSet<>() : new TreeSet<>(scopes));
+  public ScopeSubscriptions {
+    scopes = Collections.unmodifiableSortedSet(all ? new TreeSet<>() : new TreeSet<>(scopes));
+  }
+
+  public static ScopeSubscriptions of(Collection<? extends Scope> scopes) {
+    return new ScopeSubscriptions(false, new TreeSet<>(scopes));
+  }
+
+  /** Returns the scopes that {@code self} must replicate according to the view. */
+  static ScopeSubscriptions of(Subject self, View view) {
+    var own = view.nodeGrant(self);
+    var scopes = new TreeSet<Scope>();
+    scopes.add(new Scope.Fabric());
+    var nodes = new TreeSet<Subject>();
+    nodes.add(self);
+    var settings = view.fabricSettings();
+    if (settings != null) {
+      nodes.addAll(settings.connectors().keySet());
     }
-
-    public static ScopeSubscriptions of(Collection<? extends Scope> scopes) {
-        return new ScopeSubscriptions(false, new TreeSet<>(scopes));
-    }
-
-    /** Returns the scopes that {@code self} must replicate according to the view. */
-    static ScopeSubscriptions of(Subject self, View view) {
-        var own = view.nodeGrant(self);
-        var scopes = new TreeSet<Scope>();
-        scopes.add(new Scope.Fabric());
-        var nodes = new TreeSet<Subject>();
-        nodes.add(self);
-        var settings = view.fabricSettings();
-        if (settings != null) {
-            nodes.addAll(settings.connectors().keySet());
-        }
-        if (own != null) {
-            if (!own.isEdge()) {
-                return ALL;
+    if (own != null) {
+      if (!own.isEdge()) {
+        return ALL;
+      }
+      scopes.add(new Scope.Site(own.site()));
+      scopes.addAll(Scope.OfService.SHARDS);
+      var rules = view.clusterSetRules();
+      scopes.addAll(rules.subscriptions(scope -> rules.edgeMayRead(own, scope)));
+      nodes.addAll(own.backbone());
+      view.grants()
+          .forEach((candidate, other) -> {
+            if (other.payload().site().equals(own.site())
+                || ReadableScopes.isSeparateAuthority(candidate, view)) {
+              nodes.add(candidate);
             }
-            scopes.add(new Scope.Site(own.site()));
-            scopes.addAll(Scope.OfService.SHARDS);
-            var rules = view.clusterSetRules();
-            scopes.addAll(rules.subscriptions(scope -> rules.edgeMayRead(own, scope)));
-            nodes.addAll(own.backbone());
-            view.grants()
-                    .forEach((candidate, other) -> {
-                        if (other.payload().site().equals(own.site())
-                                || ReadableScopes.isSeparateAuthority(candidate, view)) {
-                            nodes.add(candidate);
-                        }
-                    });
-            for (var name : own.communities()) {
-                scopes.add(new Scope.OfCommunity(name));
-                var community = view.communities().get(name);
-                if (community != null) {
-                    nodes.addAll(community.payload().members());
-                }
-            }
+          });
+      for (var name : own.communities()) {
+        scopes.add(new Scope.OfCommunity(name));
+        var community = view.communities().get(name);
+        if (community != null) {
+          nodes.addAll(community.payload().members());
         }
-        nodes.forEach(node -> scopes.add(new Scope.OfNode(node)));
-        return of(scopes);
+      }
     }
+    nodes.forEach(node -> scopes.add(new Scope.OfNode(node)));
+    return of(scopes);
+  }
 
-    public boolean covers(Scope scope) {
-        return all || scopes.contains(scope);
-    }
+  public boolean covers(Scope scope) {
+    return all || scopes.contains(scope);
+  }
 }

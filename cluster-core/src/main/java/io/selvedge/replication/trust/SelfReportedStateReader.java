@@ -17,33 +17,33 @@ import org.jspecify.annotations.Nullable;
  * demand, because few are needed.
  */
 final class SelfReportedStateReader {
-    private SelfReportedStateReader() {}
+  private SelfReportedStateReader() {}
 
-    static LocalServicePods pods(View view, Subject node) {
-        var grant = view.nodeGrant(node);
-        var reported = reported(view, node, LocalServicePods.class);
-        if (grant == null || reported == null) {
-            return LocalServicePods.NONE;
-        }
-        var entries = new TreeSet<>(reported.entries());
-        return entries.removeIf(entry -> !entry.address().isWithin(grant.podCidrs()))
-                ? new LocalServicePods(entries, reported.disconnected())
-                : reported;
+  static LocalServicePods pods(View view, Subject node) {
+    var grant = view.nodeGrant(node);
+    var reported = reported(view, node, LocalServicePods.class);
+    if (grant == null || reported == null) {
+      return LocalServicePods.NONE;
     }
+    var entries = new TreeSet<>(reported.entries());
+    return entries.removeIf(entry -> !entry.address().isWithin(grant.podCidrs()))
+        ? new LocalServicePods(entries, reported.disconnected())
+        : reported;
+  }
 
-    static PeerLatencies latencies(View view, Subject node) {
-        return Objects.requireNonNullElse(
-                reported(view, node, PeerLatencies.class), PeerLatencies.NONE);
-    }
+  static PeerLatencies latencies(View view, Subject node) {
+    return Objects.requireNonNullElse(
+        reported(view, node, PeerLatencies.class), PeerLatencies.NONE);
+  }
 
-    static <P extends Payload> @Nullable P reported(View view, Subject node, Class<P> kind) {
-        for (var record : view.stored(new Scope.OfNode(node))) {
-            if (kind.isInstance(record.payload())
-                    && record.subject().equals(node)
-                    && node.equals(view.writerOf(record.writer()))) {
-                return kind.cast(record.payload());
-            }
-        }
-        return null;
+  static <P extends Payload> @Nullable P reported(View view, Subject node, Class<P> kind) {
+    for (var record : view.stored(new Scope.OfNode(node))) {
+      if (kind.isInstance(record.payload())
+          && record.subject().equals(node)
+          && node.equals(view.writerOf(record.writer()))) {
+        return kind.cast(record.payload());
+      }
     }
+    return null;
+  }
 }

@@ -32,145 +32,143 @@ import org.jspecify.annotations.Nullable;
  * listed, so that the revocations that it issued stay valid.
  */
 public final class TrustedAuthorities {
-    private static final Scope FABRIC = new Scope.Fabric();
+  private static final Scope FABRIC = new Scope.Fabric();
 
-    /** Orders records from newest to oldest version. */
-    private static final Comparator<DecodedRecord> NEWEST_FIRST =
-            Comparator.<DecodedRecord, RecordVersion>comparing(record -> record.header().version())
-                    .reversed()
-                    .thenComparing(DecodedRecord::subject);
+  /** Orders records from newest to oldest version. */
+  private static final Comparator<DecodedRecord> NEWEST_FIRST =
+      Comparator.<DecodedRecord, RecordVersion>comparing(record -> record.header().version())
+          .reversed()
+          .thenComparing(DecodedRecord::subject);
 
-    private final RecordPublicKey root;
-    private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
-    private final SortedSet<RecordPublicKey> revoked = new TreeSet<>();
-    private final Set<IkeKey> revokedIkeKeys = new HashSet<>();
+  private final RecordPublicKey root;
+  private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
+  private final SortedSet<RecordPublicKey> revoked = new TreeSet<>();
+  private final Set<IkeKey> revokedIkeKeys = new HashSet<>();
 
-    private TrustedAuthorities(RecordPublicKey root) {
-        this.root = root;
+  private TrustedAuthorities(RecordPublicKey root) {
+    this.root = root;
+  }
+
+  static TrustedAuthorities of(RecordPublicKey root, Map<Scope, List<DecodedRecord>> stored) {
+    var trust = new TrustedAuthorities(root);
+    var fabric = stored.getOrDefault(FABRIC, List.of());
+    fabric.stream()
+        .filter(record -> record.payload() instanceof TrustBundle)
+        .filter(record -> record.writer().equals(root))
+        .min(NEWEST_FIRST)
+        .ifPresent(trust::applyBundle);
+    fabric.forEach(trust::applyRevocation);
+    return trust;
+  }
+
+  /** Returns the priority of a record, or null if its writer is not authorized to publish it. */
+  @Nullable AuthorityPriority priority(DecodedRecord record) {
+    var writer = record.writer();
+    return isActiveAuthority(writer) ? new AuthorityPriority(writer.equals(root), writer) : null;
+  }
+
+  /**
+   * Returns whether an authority's record is stored in the scope that its type requires, for
+   * example a grant in the scope of its node. A grant must also be for a key that is neither
+   * revoked nor an authority key.
+   */
+  boolean isValidClaim(DecodedRecord record) {
+    var scope = record.header().scope();
+    var subject = record.subject();
+    return switch (record.payload()) {
+      case FabricSettings _ -> scope.equals(FABRIC);
+      case ClusterSetMembership _ -> scope.equals(FABRIC);
+      case MemberClusterProfile _ ->
+          scope.equals(new Scope.OfMemberCluster(subject.cluster()))
+              && subject.equals(MemberClusterProfile.subject(subject.cluster()));
+      case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
+      case NodeGrant grant ->
+          scope.equals(new Scope.OfNode(subject))
+              && !revoked.contains(grant.recordKey())
+              && !isAuthority(grant.recordKey());
+      default -> false;
+    };
+  }
+
+  RecordPublicKey root() {
+    return root;
+  }
+
+  boolean isAuthority(RecordPublicKey key) {
+    return key.equals(root) || authorities.contains(key);
+  }
+
+  boolean isRevoked(IkeKey key) {
+    return revokedIkeKeys.contains(key);
+  }
+
+  boolean isRevoked(RecordPublicKey key) {
+    return revoked.contains(key);
+  }
+
+  /** Returns whether the key belongs to the root or to a listed authority that is not revoked. */
+  public boolean isActiveAuthority(RecordPublicKey key) {
+    return isAuthority(key) && !isRevoked(key);
+  }
+
+  /** Returns the keys of the root and of all unrevoked authorities, highest priority first. */
+  public List<RecordPublicKey> activeAuthorities() {
+    return Stream.concat(Stream.of(root), authorities.stream())
+        .filter(this::isActiveAuthority)
+        .toList();
+  }
+
+  /** Returns whether both objects list the same authorities, and trust the same of them. */
+  public boolean sameAuthorities(TrustedAuthorities other) {
+    return authorities.equals(other.authorities)
+        && activeAuthorities().equals(other.activeAuthorities());
+  }
+
+  /** Returns the keys that were revoked since an earlier state. */
+  public Set<RecordPublicKey> revokedSince(TrustedAuthorities before) {
+    var since = new TreeSet<>(revoked);
+    since.removeAll(before.revoked);
+    return since;
+  }
+
+  /**
+   * Returns the keys of nodes that were revoked since an earlier state, or null if the two states
+   * differ in any other way.
+   */
+  @Nullable Set<RecordPublicKey> nodeKeysRevokedSince(TrustedAuthorities before) {
+    return sameAuthorities(before) && revoked.containsAll(before.revoked)
+        ? revokedSince(before)
+        : null;
+  }
+
+  private void applyBundle(DecodedRecord bundle) {
+    if (bundle.payload() instanceof TrustBundle payload) {
+      authorities.addAll(payload.authorities());
+      authorities.remove(root);
     }
+  }
 
-    static TrustedAuthorities of(RecordPublicKey root, Map<Scope, List<DecodedRecord>> stored) {
-        var trust = new TrustedAuthorities(root);
-        var fabric = stored.getOrDefault(FABRIC, List.of());
-        fabric.stream()
-                .filter(record -> record.payload() instanceof TrustBundle)
-                .filter(record -> record.writer().equals(root))
-                .min(NEWEST_FIRST)
-                .ifPresent(trust::applyBundle);
-        fabric.forEach(trust::applyRevocation);
-        return trust;
+  private void applyRevocation(DecodedRecord record) {
+    if (record.payload() instanceof Revocation payload && isAuthority(record.writer())) {
+      revoked.addAll(RevokedKeyExtractor.keys(record, payload));
+      revoked.remove(root);
+      if (payload.holder() != null) {
+        revokedIkeKeys.add(payload.holder().ikeKey());
+      }
     }
+  }
 
-    /** Returns the priority of a record, or null if its writer is not authorized to publish it. */
-    @Nullable AuthorityPriority priority(DecodedRecord record) {
-        var writer = record.writer();
-        return isActiveAuthority(writer)
-                ? new AuthorityPriority(writer.equals(root), writer)
-                : null;
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof TrustedAuthorities that
+        && root.equals(that.root)
+        && authorities.equals(that.authorities)
+        && revoked.equals(that.revoked)
+        && revokedIkeKeys.equals(that.revokedIkeKeys);
+  }
 
-    /**
-     * Returns whether an authority's record is stored in the scope that its type requires, for
-     * example a grant in the scope of its node. A grant must also be for a key that is neither
-     * revoked nor an authority key.
-     */
-    boolean isValidClaim(DecodedRecord record) {
-        var scope = record.header().scope();
-        var subject = record.subject();
-        return switch (record.payload()) {
-            case FabricSettings _ -> scope.equals(FABRIC);
-            case ClusterSetMembership _ -> scope.equals(FABRIC);
-            case MemberClusterProfile _ ->
-                    scope.equals(new Scope.OfMemberCluster(subject.cluster()))
-                            && subject.equals(MemberClusterProfile.subject(subject.cluster()));
-            case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
-            case NodeGrant grant ->
-                    scope.equals(new Scope.OfNode(subject))
-                            && !revoked.contains(grant.recordKey())
-                            && !isAuthority(grant.recordKey());
-            default -> false;
-        };
-    }
-
-    RecordPublicKey root() {
-        return root;
-    }
-
-    boolean isAuthority(RecordPublicKey key) {
-        return key.equals(root) || authorities.contains(key);
-    }
-
-    boolean isRevoked(IkeKey key) {
-        return revokedIkeKeys.contains(key);
-    }
-
-    boolean isRevoked(RecordPublicKey key) {
-        return revoked.contains(key);
-    }
-
-    /** Returns whether the key belongs to the root or to a listed authority that is not revoked. */
-    public boolean isActiveAuthority(RecordPublicKey key) {
-        return isAuthority(key) && !isRevoked(key);
-    }
-
-    /** Returns the keys of the root and of all unrevoked authorities, highest priority first. */
-    public List<RecordPublicKey> activeAuthorities() {
-        return Stream.concat(Stream.of(root), authorities.stream())
-                .filter(this::isActiveAuthority)
-                .toList();
-    }
-
-    /** Returns whether both objects list the same authorities, and trust the same of them. */
-    public boolean sameAuthorities(TrustedAuthorities other) {
-        return authorities.equals(other.authorities)
-                && activeAuthorities().equals(other.activeAuthorities());
-    }
-
-    /** Returns the keys that were revoked since an earlier state. */
-    public Set<RecordPublicKey> revokedSince(TrustedAuthorities before) {
-        var since = new TreeSet<>(revoked);
-        since.removeAll(before.revoked);
-        return since;
-    }
-
-    /**
-     * Returns the keys of nodes that were revoked since an earlier state, or null if the two states
-     * differ in any other way.
-     */
-    @Nullable Set<RecordPublicKey> nodeKeysRevokedSince(TrustedAuthorities before) {
-        return sameAuthorities(before) && revoked.containsAll(before.revoked)
-                ? revokedSince(before)
-                : null;
-    }
-
-    private void applyBundle(DecodedRecord bundle) {
-        if (bundle.payload() instanceof TrustBundle payload) {
-            authorities.addAll(payload.authorities());
-            authorities.remove(root);
-        }
-    }
-
-    private void applyRevocation(DecodedRecord record) {
-        if (record.payload() instanceof Revocation payload && isAuthority(record.writer())) {
-            revoked.addAll(RevokedKeyExtractor.keys(record, payload));
-            revoked.remove(root);
-            if (payload.holder() != null) {
-                revokedIkeKeys.add(payload.holder().ikeKey());
-            }
-        }
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof TrustedAuthorities that
-                && root.equals(that.root)
-                && authorities.equals(that.authorities)
-                && revoked.equals(that.revoked)
-                && revokedIkeKeys.equals(that.revokedIkeKeys);
-    }
-
-    @Override
-    public int hashCode() {
-        return revoked.hashCode();
-    }
+  @Override
+  public int hashCode() {
+    return revoked.hashCode();
+  }
 }

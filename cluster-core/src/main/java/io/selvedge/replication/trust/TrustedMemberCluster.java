@@ -25,50 +25,50 @@ import org.jspecify.annotations.Nullable;
  * @param records references to the admission and the profile, for explanations
  */
 public record TrustedMemberCluster(
-        ClusterSetAdmission admission,
-        ClusterSetAdmission published,
-        @Nullable MemberClusterProfile profile,
-        List<RecordPublicKey> authorities,
-        List<String> records) {
+    ClusterSetAdmission admission,
+    ClusterSetAdmission published,
+    @Nullable MemberClusterProfile profile,
+    List<RecordPublicKey> authorities,
+    List<String> records) {
 
-    public String name() {
-        return admission.name();
-    }
+  public String name() {
+    return admission.name();
+  }
 
-    public List<MemberClusterProfile.Connector> connectors() {
-        return profile == null ? List.of() : profile.connectors();
-    }
+  public List<MemberClusterProfile.Connector> connectors() {
+    return profile == null ? List.of() : profile.connectors();
+  }
 
-    public boolean hasConnector(RecordPublicKey recordKey) {
-        return connectors().stream().anyMatch(connector -> connector.recordKey().equals(recordKey));
-    }
+  public boolean hasConnector(RecordPublicKey recordKey) {
+    return connectors().stream().anyMatch(connector -> connector.recordKey().equals(recordKey));
+  }
 
-    /**
-     * Returns the merged pod CIDRs of this cluster's members of a shared Community. A member counts
-     * only if both the host's admission and the cluster's own profile list it.
-     */
-    public SortedSet<Cidr> podCidrs(String community) {
-        var cidrs = new TreeSet<Cidr>();
-        var members = admission.communities().get(community);
-        if (profile != null && members != null) {
-            for (var member : members) {
-                cidrs.addAll(profile.members().getOrDefault(member, Collections.emptySortedSet()));
-            }
-        }
-        return Cidr.merged(cidrs);
+  /**
+   * Returns the merged pod CIDRs of this cluster's members of a shared Community. A member counts
+   * only if both the host's admission and the cluster's own profile list it.
+   */
+  public SortedSet<Cidr> podCidrs(String community) {
+    var cidrs = new TreeSet<Cidr>();
+    var members = admission.communities().get(community);
+    if (profile != null && members != null) {
+      for (var member : members) {
+        cidrs.addAll(profile.members().getOrDefault(member, Collections.emptySortedSet()));
+      }
     }
+    return Cidr.merged(cidrs);
+  }
 
-    /** Returns the merged pod CIDRs of this cluster's members of all shared Communities. */
-    public SortedSet<Cidr> sharedPodCidrs() {
-        var cidrs = new TreeSet<Cidr>();
-        admission.communities().keySet().forEach(community -> cidrs.addAll(podCidrs(community)));
-        return Cidr.merged(cidrs);
-    }
+  /** Returns the merged pod CIDRs of this cluster's members of all shared Communities. */
+  public SortedSet<Cidr> sharedPodCidrs() {
+    var cidrs = new TreeSet<Cidr>();
+    admission.communities().keySet().forEach(community -> cidrs.addAll(podCidrs(community)));
+    return Cidr.merged(cidrs);
+  }
 
-    /** Returns the names of the Communities in which both clusters have members. */
-    public SortedSet<String> sharedWith(TrustedMemberCluster other) {
-        var names = new TreeSet<>(admission.communities().keySet());
-        names.retainAll(other.admission.communities().keySet());
-        return names;
-    }
+  /** Returns the names of the Communities in which both clusters have members. */
+  public SortedSet<String> sharedWith(TrustedMemberCluster other) {
+    var names = new TreeSet<>(admission.communities().keySet());
+    names.retainAll(other.admission.communities().keySet());
+    return names;
+  }
 }

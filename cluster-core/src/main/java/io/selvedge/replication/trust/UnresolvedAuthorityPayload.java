@@ -21,68 +21,66 @@ import org.jspecify.annotations.Nullable;
  * wins.
  */
 record UnresolvedAuthorityPayload<P extends Payload>(
-        AuthorityPriority priority, Subject subject, RecordVersion version, P payload)
-        implements Comparable<UnresolvedAuthorityPayload<?>> {
-    private static final Comparator<UnresolvedAuthorityPayload<?>> ORDER =
-            Comparator.<UnresolvedAuthorityPayload<?>, AuthorityPriority>comparing(
-                            UnresolvedAuthorityPayload::priority)
-                    .thenComparing(UnresolvedAuthorityPayload::subject)
-                    .thenComparing(UnresolvedAuthorityPayload::version, Comparator.reverseOrder());
+    AuthorityPriority priority, Subject subject, RecordVersion version, P payload)
+    implements Comparable<UnresolvedAuthorityPayload<?>> {
+  private static final Comparator<UnresolvedAuthorityPayload<?>> ORDER =
+      Comparator.<UnresolvedAuthorityPayload<?>, AuthorityPriority>comparing(
+              UnresolvedAuthorityPayload::priority)
+          .thenComparing(UnresolvedAuthorityPayload::subject)
+          .thenComparing(UnresolvedAuthorityPayload::version, Comparator.reverseOrder());
 
-    /**
-     * Returns the valid payload of the given type from the highest-priority authority among the
-     * records of one scope, or null if there is none.
-     */
-    static <P extends Payload> @Nullable UnresolvedAuthorityPayload<P> first(
-            Class<P> kind, Collection<DecodedRecord> scope, TrustedAuthorities trust) {
-        return all(kind, scope, trust).stream().findFirst().orElse(null);
-    }
+  /**
+   * Returns the valid payload of the given type from the highest-priority authority among the
+   * records of one scope, or null if there is none.
+   */
+  static <P extends Payload> @Nullable UnresolvedAuthorityPayload<P> first(
+      Class<P> kind, Collection<DecodedRecord> scope, TrustedAuthorities trust) {
+    return all(kind, scope, trust).stream().findFirst().orElse(null);
+  }
 
-    /** Returns the union of the highest-priority authority's records of a Community, or null. */
-    static @Nullable TrustedPayload<Community> community(
-            Collection<DecodedRecord> scope, TrustedAuthorities trust) {
-        var parts = all(Community.class, scope, trust);
-        if (parts.isEmpty()) {
-            return null;
-        }
-        var newest = parts.getFirst();
-        var members = new TreeSet<Subject>();
-        for (var part : parts) {
-            if (part.priority.equals(newest.priority)) {
-                members.addAll(part.payload.members());
-                newest = part.version.compareTo(newest.version) > 0 ? part : newest;
-            }
-        }
-        return TrustedPayload.of(
-                new Community(newest.payload.name(), members), newest.subject, newest.version);
+  /** Returns the union of the highest-priority authority's records of a Community, or null. */
+  static @Nullable TrustedPayload<Community> community(
+      Collection<DecodedRecord> scope, TrustedAuthorities trust) {
+    var parts = all(Community.class, scope, trust);
+    if (parts.isEmpty()) {
+      return null;
     }
+    var newest = parts.getFirst();
+    var members = new TreeSet<Subject>();
+    for (var part : parts) {
+      if (part.priority.equals(newest.priority)) {
+        members.addAll(part.payload.members());
+        newest = part.version.compareTo(newest.version) > 0 ? part : newest;
+      }
+    }
+    return TrustedPayload.of(
+        new Community(newest.payload.name(), members), newest.subject, newest.version);
+  }
 
-    private static <P extends Payload> List<UnresolvedAuthorityPayload<P>> all(
-            Class<P> kind, Collection<DecodedRecord> scope, TrustedAuthorities trust) {
-        var rosters = LiveRecordRosters.of(scope);
-        var all = new ArrayList<UnresolvedAuthorityPayload<P>>();
-        for (var record : scope) {
-            var priority = kind.isInstance(record.payload()) ? trust.priority(record) : null;
-            if (priority != null
-                    && trust.isValidClaim(record)
-                    && !rosters.isDeleted(record.header())) {
-                var header = record.header();
-                var payload = kind.cast(record.payload());
-                all.add(
-                        new UnresolvedAuthorityPayload<>(
-                                priority, header.subject(), header.version(), payload));
-            }
-        }
-        all.sort(ORDER);
-        return all;
+  private static <P extends Payload> List<UnresolvedAuthorityPayload<P>> all(
+      Class<P> kind, Collection<DecodedRecord> scope, TrustedAuthorities trust) {
+    var rosters = LiveRecordRosters.of(scope);
+    var all = new ArrayList<UnresolvedAuthorityPayload<P>>();
+    for (var record : scope) {
+      var priority = kind.isInstance(record.payload()) ? trust.priority(record) : null;
+      if (priority != null && trust.isValidClaim(record) && !rosters.isDeleted(record.header())) {
+        var header = record.header();
+        var payload = kind.cast(record.payload());
+        all.add(
+            new UnresolvedAuthorityPayload<>(
+                priority, header.subject(), header.version(), payload));
+      }
     }
+    all.sort(ORDER);
+    return all;
+  }
 
-    TrustedPayload<P> toTrusted() {
-        return TrustedPayload.of(payload, subject, version);
-    }
+  TrustedPayload<P> toTrusted() {
+    return TrustedPayload.of(payload, subject, version);
+  }
 
-    @Override
-    public int compareTo(UnresolvedAuthorityPayload<?> other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(UnresolvedAuthorityPayload<?> other) {
+    return ORDER.compare(this, other);
+  }
 }

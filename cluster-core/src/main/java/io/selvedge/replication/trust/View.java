@@ -47,478 +47,464 @@ import org.jspecify.annotations.Nullable;
  * views are equal if their trusted state is equal.
  */
 public final class View {
-    private static final Scope FABRIC = new Scope.Fabric();
+  private static final Scope FABRIC = new Scope.Fabric();
 
-    private final RecordPublicKey root;
-    private final PersistentSortedMap<Scope, List<DecodedRecord>> stored;
-    private final TrustedAuthorities trust;
-    private final @Nullable TrustedPayload<FabricSettings> settings;
-    private final GrantIndex grants;
-    private final PersistentSortedMap<String, TrustedPayload<Community>> communities;
-    private final PeerEndpoints endpoints;
-    private final ClusterSetRecordAccessRules clusterSet;
+  private final RecordPublicKey root;
+  private final PersistentSortedMap<Scope, List<DecodedRecord>> stored;
+  private final TrustedAuthorities trust;
+  private final @Nullable TrustedPayload<FabricSettings> settings;
+  private final GrantIndex grants;
+  private final PersistentSortedMap<String, TrustedPayload<Community>> communities;
+  private final PeerEndpoints endpoints;
+  private final ClusterSetRecordAccessRules clusterSet;
 
-    private View(
-            RecordPublicKey root,
-            PersistentSortedMap<Scope, List<DecodedRecord>> stored,
-            TrustedAuthorities trust,
-            @Nullable TrustedPayload<FabricSettings> settings,
-            GrantIndex grants,
-            PersistentSortedMap<String, TrustedPayload<Community>> communities,
-            PeerEndpoints endpoints,
-            ClusterSetRecordAccessRules clusterSet) {
-        this.root = root;
-        this.stored = stored;
-        this.trust = trust;
-        this.settings = settings;
-        this.grants = grants;
-        this.communities = communities;
-        this.endpoints = endpoints;
-        this.clusterSet = clusterSet;
+  private View(
+      RecordPublicKey root,
+      PersistentSortedMap<Scope, List<DecodedRecord>> stored,
+      TrustedAuthorities trust,
+      @Nullable TrustedPayload<FabricSettings> settings,
+      GrantIndex grants,
+      PersistentSortedMap<String, TrustedPayload<Community>> communities,
+      PeerEndpoints endpoints,
+      ClusterSetRecordAccessRules clusterSet) {
+    this.root = root;
+    this.stored = stored;
+    this.trust = trust;
+    this.settings = settings;
+    this.grants = grants;
+    this.communities = communities;
+    this.endpoints = endpoints;
+    this.clusterSet = clusterSet;
+  }
+
+  /** A trusted payload and a reference to its record, formatted as {@code type subject@version}. */
+  public record TrustedPayload<P extends Payload>(P payload, String record) {
+    static <P extends Payload> TrustedPayload<P> of(
+        P payload, Subject subject, RecordVersion version) {
+      return new TrustedPayload<>(payload, payload.type() + " " + subject + "@" + version);
     }
+  }
 
-    /**
-     * A trusted payload and a reference to its record, formatted as {@code type subject@version}.
-     */
-    public record TrustedPayload<P extends Payload>(P payload, String record) {
-        static <P extends Payload> TrustedPayload<P> of(
-                P payload, Subject subject, RecordVersion version) {
-            return new TrustedPayload<>(payload, payload.type() + " " + subject + "@" + version);
+  /** Builds the view from decoded records, with the given root key as the trust anchor. */
+  public static View of(Collection<DecodedRecord> records, RecordPublicKey root) {
+    var stored = new TreeMap<Scope, List<DecodedRecord>>();
+    for (var record : records) {
+      stored.computeIfAbsent(record.header().scope(), _ -> new ArrayList<>()).add(record);
+    }
+    return of(PersistentSortedMap.copyOf(stored), root);
+  }
+
+  private static View of(
+      PersistentSortedMap<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
+    var trust = TrustedAuthorities.of(root, stored);
+    var settings = settings(stored, trust);
+    var claims = new ArrayList<UnresolvedAuthorityPayload<NodeGrant>>();
+    var communities = new TreeMap<String, @Nullable TrustedPayload<Community>>();
+    stored.forEach((scope, decoded) -> {
+      if (scope instanceof Scope.OfNode) {
+        var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trust);
+        if (claim != null) {
+          claims.add(claim);
         }
-    }
+      } else if (scope instanceof Scope.OfCommunity(var name)) {
+        communities.put(name, UnresolvedAuthorityPayload.community(decoded, trust));
+      }
+    });
+    var grants = GrantIndex.of(claims);
+    return new View(
+        root,
+        stored,
+        trust,
+        settings,
+        grants,
+        PersistentSortedMap.<String, TrustedPayload<Community>>empty().withAll(communities),
+        PeerEndpoints.NONE.with(grants.trusted().keySet(), stored, grants, overlay(settings)),
+        ClusterSetReader.read(stored, root, trust, settings));
+  }
 
-    /** Builds the view from decoded records, with the given root key as the trust anchor. */
-    public static View of(Collection<DecodedRecord> records, RecordPublicKey root) {
-        var stored = new TreeMap<Scope, List<DecodedRecord>>();
-        for (var record : records) {
-            stored.computeIfAbsent(record.header().scope(), _ -> new ArrayList<>()).add(record);
+  /**
+   * Returns the view after some scopes changed. The result equals that of {@link #of} for all
+   * current records. A changed or revoked node and a changed Community take logarithmic time,
+   * whereas a change to the authorities or the settings rebuilds the whole view.
+   *
+   * @param changed all current records of each scope that changed
+   */
+  public View update(Map<Scope, List<DecodedRecord>> changed) {
+    var now = stored;
+    boolean affectsTrust = false;
+    var changedScopes = new HashSet<Scope>();
+    for (var change : changed.entrySet()) {
+      var scope = change.getKey();
+      var before = stored(scope);
+      var after = List.copyOf(change.getValue());
+      if (!after.equals(before)) {
+        now = now.with(scope, after.isEmpty() ? null : after);
+        affectsTrust |= scope.equals(FABRIC);
+        changedScopes.add(scope);
+      }
+    }
+    if (!affectsTrust) {
+      return changedScopes.isEmpty() ? this : recompute(now, changedScopes, trust);
+    }
+    var trustNow = TrustedAuthorities.of(root, now);
+    var revoked = trustNow.nodeKeysRevokedSince(trust);
+    if (revoked == null || !Objects.equals(settings, settings(now, trustNow))) {
+      return of(now, root);
+    }
+    for (var key : revoked) {
+      grants.claimantsOf(key).forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+    }
+    changedScopes.add(FABRIC);
+    return recompute(now, changedScopes, trustNow);
+  }
+
+  /** Returns the view that would result from also storing the given record. */
+  public View with(SignedRecord record) {
+    var after = new ArrayList<>(stored(record.scope()));
+    RevokedKeyExtractor.decode(record).ifPresent(after::add);
+    return update(Map.of(record.scope(), after));
+  }
+
+  /** Recomputes the given scopes. The authorities and the settings must be unchanged. */
+  private View recompute(
+      PersistentSortedMap<Scope, List<DecodedRecord>> now,
+      Set<Scope> changed,
+      TrustedAuthorities trustNow) {
+    var claims = new TreeMap<Subject, Optional<UnresolvedAuthorityPayload<NodeGrant>>>();
+    var nodes = new TreeSet<Subject>();
+    var communitiesNow = communities;
+    boolean affectsClusterSet = changed.contains(FABRIC);
+    for (var scope : changed) {
+      var decoded = now.getOrDefault(scope, List.of());
+      if (scope instanceof Scope.OfNode(var node)) {
+        nodes.add(node);
+        var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trustNow);
+        if (!Objects.equals(claim, grants.claim(node))) {
+          claims.put(node, Optional.ofNullable(claim));
         }
-        return of(PersistentSortedMap.copyOf(stored), root);
+      } else if (scope instanceof Scope.OfCommunity(var name)) {
+        communitiesNow =
+            communitiesNow.with(name, UnresolvedAuthorityPayload.community(decoded, trustNow));
+      } else if (scope instanceof Scope.ClusterSet || scope instanceof Scope.OfMemberCluster) {
+        affectsClusterSet = true;
+      }
     }
-
-    private static View of(
-            PersistentSortedMap<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
-        var trust = TrustedAuthorities.of(root, stored);
-        var settings = settings(stored, trust);
-        var claims = new ArrayList<UnresolvedAuthorityPayload<NodeGrant>>();
-        var communities = new TreeMap<String, @Nullable TrustedPayload<Community>>();
-        stored.forEach((scope, decoded) -> {
-            if (scope instanceof Scope.OfNode) {
-                var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trust);
-                if (claim != null) {
-                    claims.add(claim);
-                }
-            } else if (scope instanceof Scope.OfCommunity(var name)) {
-                communities.put(name, UnresolvedAuthorityPayload.community(decoded, trust));
-            }
-        });
-        var grants = GrantIndex.of(claims);
-        return new View(
-                root,
-                stored,
-                trust,
-                settings,
-                grants,
-                PersistentSortedMap.<String, TrustedPayload<Community>>empty().withAll(communities),
-                PeerEndpoints.NONE.with(
-                        grants.trusted().keySet(), stored, grants, overlay(settings)),
-                ClusterSetReader.read(stored, root, trust, settings));
+    var grantsNow = claims.isEmpty() ? grants : grants.with(claims);
+    var regranted = grantsNow.changedSince(grants);
+    nodes.addAll(regranted);
+    for (var node : regranted) {
+      // The observed address of any node may come from this connector.
+      if (!Objects.equals(grants.connectorKey(node), grantsNow.connectorKey(node))) {
+        nodes.addAll(grantsNow.trusted().keySet());
+      }
     }
+    return new View(
+        root,
+        now,
+        trustNow,
+        settings,
+        grantsNow,
+        communitiesNow,
+        endpoints.with(nodes, now, grantsNow, overlay(settings)),
+        affectsClusterSet ? ClusterSetReader.read(now, root, trustNow, settings) : clusterSet);
+  }
 
-    /**
-     * Returns the view after some scopes changed. The result equals that of {@link #of} for all
-     * current records. A changed or revoked node and a changed Community take logarithmic time,
-     * whereas a change to the authorities or the settings rebuilds the whole view.
-     *
-     * @param changed all current records of each scope that changed
-     */
-    public View update(Map<Scope, List<DecodedRecord>> changed) {
-        var now = stored;
-        boolean affectsTrust = false;
-        var changedScopes = new HashSet<Scope>();
-        for (var change : changed.entrySet()) {
-            var scope = change.getKey();
-            var before = stored(scope);
-            var after = List.copyOf(change.getValue());
-            if (!after.equals(before)) {
-                now = now.with(scope, after.isEmpty() ? null : after);
-                affectsTrust |= scope.equals(FABRIC);
-                changedScopes.add(scope);
-            }
+  private static @Nullable TrustedPayload<FabricSettings> settings(
+      Map<Scope, List<DecodedRecord>> stored, TrustedAuthorities trust) {
+    return first(FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
+  }
+
+  private static <P extends Payload> @Nullable TrustedPayload<P> first(
+      Class<P> kind, List<DecodedRecord> scope, TrustedAuthorities trust) {
+    var claim = UnresolvedAuthorityPayload.first(kind, scope, trust);
+    return claim == null ? null : claim.toTrusted();
+  }
+
+  private static ReservedAddressMatcher overlay(@Nullable TrustedPayload<FabricSettings> settings) {
+    return new ReservedAddressMatcher(settings == null ? null : settings.payload());
+  }
+
+  /** Returns all decoded records of a scope, including untrusted ones. */
+  public List<DecodedRecord> stored(Scope scope) {
+    return Objects.requireNonNullElse(stored.get(scope), List.of());
+  }
+
+  /** Returns the cluster set. The same object is returned until one of its records changes. */
+  public ClusterSetView clusterSet() {
+    return clusterSet.clusterSet();
+  }
+
+  /**
+   * Returns the rules for the scopes that span clusters. The object changes as {@link #clusterSet}
+   * does.
+   */
+  public ClusterSetRecordAccessRules clusterSetRules() {
+    return clusterSet;
+  }
+
+  /** Returns this view with the cluster set of an earlier view. The result must not be updated. */
+  public View withClusterSet(ClusterSetRecordAccessRules earlier) {
+    return new View(root, stored, trust, settings, grants, communities, endpoints, earlier);
+  }
+
+  /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
+  public RemoteClusterRoutes clusterRoutes(Subject connector) {
+    var reported =
+        grants.isConnector(connector)
+            ? SelfReportedStateReader.reported(this, connector, RemoteClusterRoutes.class)
+            : null;
+    return reported == null ? RemoteClusterRoutes.NONE : reported;
+  }
+
+  public TrustedAuthorities trust() {
+    return trust;
+  }
+
+  /** Returns the rules that decide which records in a scope are garbage. */
+  public RecordGcRules gcRules(Scope scope) {
+    return RecordGcRules.forScope(scope, stored(scope), trust);
+  }
+
+  /** Returns whether a record should be deleted, based on the stored records of its scope. */
+  public boolean isGarbage(SignedRecord record) {
+    return !RecordGcRules.isPermanent(record.type()) && gcRules(record.scope()).isGarbage(record);
+  }
+
+  /**
+   * Returns the authority's epoch, a counter that increases whenever its journal is restored or
+   * rebuilt. The value is the highest epoch among the fabric settings records, or 0 if there are
+   * none.
+   */
+  public long epoch() {
+    return stored.getOrDefault(FABRIC, List.of()).stream()
+        .filter(decoded -> decoded.payload() instanceof FabricSettings)
+        .map(DecodedRecord::header)
+        .filter(header -> isAuthority(header.writer()) && !isRevoked(header.writer()))
+        .mapToLong(header -> header.version().epoch())
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the fabric settings, or null if they are not yet known. */
+  public @Nullable TrustedPayload<FabricSettings> settings() {
+    return settings;
+  }
+
+  /** Returns the content of the {@link #settings}, or null if there are none. */
+  public @Nullable FabricSettings fabricSettings() {
+    return settings == null ? null : settings.payload();
+  }
+
+  /** Returns the cloud network of the settings, or {@link CloudNetwork#NONE} without them. */
+  public CloudNetwork cloud() {
+    return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+  }
+
+  public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants() {
+    return grants.trusted();
+  }
+
+  /** Returns the grants of the connectors, the authority nodes and all other nodes but edges. */
+  public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> cloudGrants() {
+    return grants.cloud();
+  }
+
+  public @Nullable TrustedPayload<NodeGrant> grant(Subject node) {
+    return grants.trusted(node);
+  }
+
+  /** Returns the content of a node's grant, or null if the node is null or has no grant. */
+  public @Nullable NodeGrant nodeGrant(@Nullable Subject node) {
+    var grant = node == null ? null : grant(node);
+    return grant == null ? null : grant.payload();
+  }
+
+  /** Returns the content of all grants. */
+  public Stream<NodeGrant> nodeGrants() {
+    return grants().values().stream().map(TrustedPayload::payload);
+  }
+
+  public @Nullable TrustedPayload<Endpoint> endpoint(Subject node) {
+    return endpoints.of(node).endpoint();
+  }
+
+  public @Nullable TrustedPayload<ObservedNatEndpoint> observation(Subject node) {
+    return endpoints.of(node).observation();
+  }
+
+  public @Nullable TrustedPayload<NatMapping> mapping(Subject node) {
+    return endpoints.of(node).mapping();
+  }
+
+  /**
+   * Returns the active connectors that a node reports, starting with the connector through which it
+   * sends. Empty if the node has reported none.
+   */
+  public List<Subject> connectorsOf(Subject node) {
+    var decoded = endpoints.of(node).connectors();
+    return decoded == null ? List.of() : decoded.payload().connectors();
+  }
+
+  /** Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs. */
+  public LocalServicePods pods(Subject node) {
+    return SelfReportedStateReader.pods(this, node);
+  }
+
+  /** Returns the latencies to its peers that a node reports. */
+  public PeerLatencies latencies(Subject node) {
+    return SelfReportedStateReader.latencies(this, node);
+  }
+
+  /** Returns the nodes whose stored records or trusted grant differ from an earlier view. */
+  public Set<Subject> rewrittenSince(View before) {
+    var nodes = new HashSet<Subject>();
+    for (var scope : stored.changedKeys(before.stored)) {
+      if (scope instanceof Scope.OfNode(var node)) {
+        nodes.add(node);
+      }
+    }
+    // A revocation removes a node's grant without changing the node's records.
+    nodes.addAll(grants.changedSince(before.grants));
+    return nodes;
+  }
+
+  public PersistentSortedMap<String, TrustedPayload<Community>> communities() {
+    return communities;
+  }
+
+  /** Returns the node whose trusted grant has this fabric address, or null. */
+  public @Nullable Subject nodeAt(IpAddress fabricAddress) {
+    return grants.nodeAt(fabricAddress);
+  }
+
+  /**
+   * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or several.
+   */
+  public @Nullable Subject podCidrOwner(Cidr prefix) {
+    return grants.podCidrOwner(prefix);
+  }
+
+  /** Returns whether the prefix contains a fabric address or a pod address of any grant. */
+  public boolean usesAddressesIn(Cidr prefix) {
+    return grants.usesAddressesIn(prefix);
+  }
+
+  /**
+   * Returns whether a node may use TLS with the holder of a certificate from the fabric's CA. The
+   * key must not be revoked, and must match the grant for the address. Only an edge accepts a peer
+   * without a grant, because an edge does not store all grants.
+   */
+  public boolean acceptsTlsPeer(NodeGrant self, IpAddress address, IkeKey key) {
+    var node = nodeAt(address);
+    var grant = node == null ? null : grant(node);
+    return !trust.isRevoked(key)
+        && (grant == null ? self.isEdge() : grant.payload().ikeKey().equals(key));
+  }
+
+  /** Returns the addresses of the nodes of an earlier view that TLS no longer accepts. */
+  public Set<IpAddress> rejectedSince(View before, NodeGrant self) {
+    var rejected = new HashSet<IpAddress>();
+    for (var node : grants.changedSince(before.grants)) {
+      var old = before.grant(node);
+      if (old != null
+          && !acceptsTlsPeer(self, old.payload().fabricAddress(), old.payload().ikeKey())) {
+        rejected.add(old.payload().fabricAddress());
+      }
+    }
+    return rejected;
+  }
+
+  /** Returns the node whose trusted grant has this record key, or null. */
+  public @Nullable Subject writerOf(RecordPublicKey key) {
+    return grants.writerOf(key);
+  }
+
+  /** Returns whether the key belongs to the root or to a listed authority, even a revoked one. */
+  public boolean isAuthority(RecordPublicKey key) {
+    return trust.isAuthority(key);
+  }
+
+  public boolean isRevoked(RecordPublicKey key) {
+    return trust.isRevoked(key);
+  }
+
+  /**
+   * Returns the members of a Community. A node is a member only if the Community lists the node and
+   * the node's grant lists the Community.
+   */
+  public SortedSet<Subject> members(String community) {
+    var members = new TreeSet<Subject>();
+    var record = communities.get(community);
+    if (record != null) {
+      members.addAll(record.payload().members());
+      members.removeIf(node -> !isMember(node, community));
+    }
+    return members;
+  }
+
+  /** Returns whether the node is among the {@link #members} of the Community. */
+  public boolean isMember(Subject node, String community) {
+    var record = communities.get(community);
+    var grant = grants.trusted(node);
+    return record != null
+        && grant != null
+        && record.payload().members().contains(node)
+        && grant.payload().communities().contains(community);
+  }
+
+  /**
+   * Returns a node's backbone peers: nodes in other sites to which it has a tunnel only for
+   * exchanging records. Two nodes are backbone peers only if each node's grant lists the other.
+   */
+  public SortedSet<Subject> backbone(Subject node) {
+    var own = grants.trusted(node);
+    var peers = new TreeSet<Subject>();
+    if (own != null) {
+      for (var peer : own.payload().backbone()) {
+        var grant = grants.trusted(peer);
+        if (grant != null && grant.payload().backbone().contains(node)) {
+          peers.add(peer);
         }
-        if (!affectsTrust) {
-            return changedScopes.isEmpty() ? this : recompute(now, changedScopes, trust);
-        }
-        var trustNow = TrustedAuthorities.of(root, now);
-        var revoked = trustNow.nodeKeysRevokedSince(trust);
-        if (revoked == null || !Objects.equals(settings, settings(now, trustNow))) {
-            return of(now, root);
-        }
-        for (var key : revoked) {
-            grants.claimantsOf(key).forEach(node -> changedScopes.add(new Scope.OfNode(node)));
-        }
-        changedScopes.add(FABRIC);
-        return recompute(now, changedScopes, trustNow);
+      }
     }
+    return peers;
+  }
 
-    /** Returns the view that would result from also storing the given record. */
-    public View with(SignedRecord record) {
-        var after = new ArrayList<>(stored(record.scope()));
-        RevokedKeyExtractor.decode(record).ifPresent(after::add);
-        return update(Map.of(record.scope(), after));
-    }
+  /** Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes. */
+  public ScopeSubscriptions subscriptions(Subject self) {
+    return ScopeSubscriptions.of(self, this);
+  }
 
-    /** Recomputes the given scopes. The authorities and the settings must be unchanged. */
-    private View recompute(
-            PersistentSortedMap<Scope, List<DecodedRecord>> now,
-            Set<Scope> changed,
-            TrustedAuthorities trustNow) {
-        var claims = new TreeMap<Subject, Optional<UnresolvedAuthorityPayload<NodeGrant>>>();
-        var nodes = new TreeSet<Subject>();
-        var communitiesNow = communities;
-        boolean affectsClusterSet = changed.contains(FABRIC);
-        for (var scope : changed) {
-            var decoded = now.getOrDefault(scope, List.of());
-            if (scope instanceof Scope.OfNode(var node)) {
-                nodes.add(node);
-                var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trustNow);
-                if (!Objects.equals(claim, grants.claim(node))) {
-                    claims.put(node, Optional.ofNullable(claim));
-                }
-            } else if (scope instanceof Scope.OfCommunity(var name)) {
-                communitiesNow =
-                        communitiesNow.with(
-                                name, UnresolvedAuthorityPayload.community(decoded, trustNow));
-            } else if (scope instanceof Scope.ClusterSet
-                    || scope instanceof Scope.OfMemberCluster) {
-                affectsClusterSet = true;
-            }
-        }
-        var grantsNow = claims.isEmpty() ? grants : grants.with(claims);
-        var regranted = grantsNow.changedSince(grants);
-        nodes.addAll(regranted);
-        for (var node : regranted) {
-            // The observed address of any node may come from this connector.
-            if (!Objects.equals(grants.connectorKey(node), grantsNow.connectorKey(node))) {
-                nodes.addAll(grantsNow.trusted().keySet());
-            }
-        }
-        return new View(
-                root,
-                now,
-                trustNow,
-                settings,
-                grantsNow,
-                communitiesNow,
-                endpoints.with(nodes, now, grantsNow, overlay(settings)),
-                affectsClusterSet
-                        ? ClusterSetReader.read(now, root, trustNow, settings)
-                        : clusterSet);
-    }
+  /** Returns the scopes that a node is authorized to read. */
+  public ReadableScopes scopeAcl(Subject node) {
+    return ReadableScopes.of(node, this);
+  }
 
-    private static @Nullable TrustedPayload<FabricSettings> settings(
-            Map<Scope, List<DecodedRecord>> stored, TrustedAuthorities trust) {
-        return first(FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
-    }
+  /**
+   * Returns the differences from an earlier view. The cost depends on their number if this view was
+   * updated from the other, and otherwise on the size of both views.
+   */
+  public ViewChange since(View before) {
+    return new ViewChange(
+        new TreeSet<>(grants.changedSince(before.grants)),
+        new TreeSet<>(endpoints.locations().changedKeys(before.endpoints.locations())),
+        new TreeSet<>(communities.changedKeys(before.communities)));
+  }
 
-    private static <P extends Payload> @Nullable TrustedPayload<P> first(
-            Class<P> kind, List<DecodedRecord> scope, TrustedAuthorities trust) {
-        var claim = UnresolvedAuthorityPayload.first(kind, scope, trust);
-        return claim == null ? null : claim.toTrusted();
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof View that
+        && trust.equals(that.trust)
+        && Objects.equals(settings, that.settings)
+        && grants().equals(that.grants())
+        && communities.equals(that.communities)
+        && endpoints.equals(that.endpoints)
+        && clusterSet().equals(that.clusterSet())
+        && epoch() == that.epoch();
+  }
 
-    private static ReservedAddressMatcher overlay(
-            @Nullable TrustedPayload<FabricSettings> settings) {
-        return new ReservedAddressMatcher(settings == null ? null : settings.payload());
-    }
-
-    /** Returns all decoded records of a scope, including untrusted ones. */
-    public List<DecodedRecord> stored(Scope scope) {
-        return Objects.requireNonNullElse(stored.get(scope), List.of());
-    }
-
-    /** Returns the cluster set. The same object is returned until one of its records changes. */
-    public ClusterSetView clusterSet() {
-        return clusterSet.clusterSet();
-    }
-
-    /**
-     * Returns the rules for the scopes that span clusters. The object changes as {@link
-     * #clusterSet} does.
-     */
-    public ClusterSetRecordAccessRules clusterSetRules() {
-        return clusterSet;
-    }
-
-    /**
-     * Returns this view with the cluster set of an earlier view. The result must not be updated.
-     */
-    public View withClusterSet(ClusterSetRecordAccessRules earlier) {
-        return new View(root, stored, trust, settings, grants, communities, endpoints, earlier);
-    }
-
-    /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
-    public RemoteClusterRoutes clusterRoutes(Subject connector) {
-        var reported =
-                grants.isConnector(connector)
-                        ? SelfReportedStateReader.reported(
-                                this, connector, RemoteClusterRoutes.class)
-                        : null;
-        return reported == null ? RemoteClusterRoutes.NONE : reported;
-    }
-
-    public TrustedAuthorities trust() {
-        return trust;
-    }
-
-    /** Returns the rules that decide which records in a scope are garbage. */
-    public RecordGcRules gcRules(Scope scope) {
-        return RecordGcRules.forScope(scope, stored(scope), trust);
-    }
-
-    /** Returns whether a record should be deleted, based on the stored records of its scope. */
-    public boolean isGarbage(SignedRecord record) {
-        return !RecordGcRules.isPermanent(record.type())
-                && gcRules(record.scope()).isGarbage(record);
-    }
-
-    /**
-     * Returns the authority's epoch, a counter that increases whenever its journal is restored or
-     * rebuilt. The value is the highest epoch among the fabric settings records, or 0 if there are
-     * none.
-     */
-    public long epoch() {
-        return stored.getOrDefault(FABRIC, List.of()).stream()
-                .filter(decoded -> decoded.payload() instanceof FabricSettings)
-                .map(DecodedRecord::header)
-                .filter(header -> isAuthority(header.writer()) && !isRevoked(header.writer()))
-                .mapToLong(header -> header.version().epoch())
-                .max()
-                .orElse(0);
-    }
-
-    /** Returns the fabric settings, or null if they are not yet known. */
-    public @Nullable TrustedPayload<FabricSettings> settings() {
-        return settings;
-    }
-
-    /** Returns the content of the {@link #settings}, or null if there are none. */
-    public @Nullable FabricSettings fabricSettings() {
-        return settings == null ? null : settings.payload();
-    }
-
-    /** Returns the cloud network of the settings, or {@link CloudNetwork#NONE} without them. */
-    public CloudNetwork cloud() {
-        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
-    }
-
-    public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants() {
-        return grants.trusted();
-    }
-
-    /** Returns the grants of the connectors, the authority nodes and all other nodes but edges. */
-    public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> cloudGrants() {
-        return grants.cloud();
-    }
-
-    public @Nullable TrustedPayload<NodeGrant> grant(Subject node) {
-        return grants.trusted(node);
-    }
-
-    /** Returns the content of a node's grant, or null if the node is null or has no grant. */
-    public @Nullable NodeGrant nodeGrant(@Nullable Subject node) {
-        var grant = node == null ? null : grant(node);
-        return grant == null ? null : grant.payload();
-    }
-
-    /** Returns the content of all grants. */
-    public Stream<NodeGrant> nodeGrants() {
-        return grants().values().stream().map(TrustedPayload::payload);
-    }
-
-    public @Nullable TrustedPayload<Endpoint> endpoint(Subject node) {
-        return endpoints.of(node).endpoint();
-    }
-
-    public @Nullable TrustedPayload<ObservedNatEndpoint> observation(Subject node) {
-        return endpoints.of(node).observation();
-    }
-
-    public @Nullable TrustedPayload<NatMapping> mapping(Subject node) {
-        return endpoints.of(node).mapping();
-    }
-
-    /**
-     * Returns the active connectors that a node reports, starting with the connector through which
-     * it sends. Empty if the node has reported none.
-     */
-    public List<Subject> connectorsOf(Subject node) {
-        var decoded = endpoints.of(node).connectors();
-        return decoded == null ? List.of() : decoded.payload().connectors();
-    }
-
-    /** Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs. */
-    public LocalServicePods pods(Subject node) {
-        return SelfReportedStateReader.pods(this, node);
-    }
-
-    /** Returns the latencies to its peers that a node reports. */
-    public PeerLatencies latencies(Subject node) {
-        return SelfReportedStateReader.latencies(this, node);
-    }
-
-    /** Returns the nodes whose stored records or trusted grant differ from an earlier view. */
-    public Set<Subject> rewrittenSince(View before) {
-        var nodes = new HashSet<Subject>();
-        for (var scope : stored.changedKeys(before.stored)) {
-            if (scope instanceof Scope.OfNode(var node)) {
-                nodes.add(node);
-            }
-        }
-        // A revocation removes a node's grant without changing the node's records.
-        nodes.addAll(grants.changedSince(before.grants));
-        return nodes;
-    }
-
-    public PersistentSortedMap<String, TrustedPayload<Community>> communities() {
-        return communities;
-    }
-
-    /** Returns the node whose trusted grant has this fabric address, or null. */
-    public @Nullable Subject nodeAt(IpAddress fabricAddress) {
-        return grants.nodeAt(fabricAddress);
-    }
-
-    /**
-     * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or
-     * several.
-     */
-    public @Nullable Subject podCidrOwner(Cidr prefix) {
-        return grants.podCidrOwner(prefix);
-    }
-
-    /** Returns whether the prefix contains a fabric address or a pod address of any grant. */
-    public boolean usesAddressesIn(Cidr prefix) {
-        return grants.usesAddressesIn(prefix);
-    }
-
-    /**
-     * Returns whether a node may use TLS with the holder of a certificate from the fabric's CA. The
-     * key must not be revoked, and must match the grant for the address. Only an edge accepts a
-     * peer without a grant, because an edge does not store all grants.
-     */
-    public boolean acceptsTlsPeer(NodeGrant self, IpAddress address, IkeKey key) {
-        var node = nodeAt(address);
-        var grant = node == null ? null : grant(node);
-        return !trust.isRevoked(key)
-                && (grant == null ? self.isEdge() : grant.payload().ikeKey().equals(key));
-    }
-
-    /** Returns the addresses of the nodes of an earlier view that TLS no longer accepts. */
-    public Set<IpAddress> rejectedSince(View before, NodeGrant self) {
-        var rejected = new HashSet<IpAddress>();
-        for (var node : grants.changedSince(before.grants)) {
-            var old = before.grant(node);
-            if (old != null
-                    && !acceptsTlsPeer(
-                            self, old.payload().fabricAddress(), old.payload().ikeKey())) {
-                rejected.add(old.payload().fabricAddress());
-            }
-        }
-        return rejected;
-    }
-
-    /** Returns the node whose trusted grant has this record key, or null. */
-    public @Nullable Subject writerOf(RecordPublicKey key) {
-        return grants.writerOf(key);
-    }
-
-    /** Returns whether the key belongs to the root or to a listed authority, even a revoked one. */
-    public boolean isAuthority(RecordPublicKey key) {
-        return trust.isAuthority(key);
-    }
-
-    public boolean isRevoked(RecordPublicKey key) {
-        return trust.isRevoked(key);
-    }
-
-    /**
-     * Returns the members of a Community. A node is a member only if the Community lists the node
-     * and the node's grant lists the Community.
-     */
-    public SortedSet<Subject> members(String community) {
-        var members = new TreeSet<Subject>();
-        var record = communities.get(community);
-        if (record != null) {
-            members.addAll(record.payload().members());
-            members.removeIf(node -> !isMember(node, community));
-        }
-        return members;
-    }
-
-    /** Returns whether the node is among the {@link #members} of the Community. */
-    public boolean isMember(Subject node, String community) {
-        var record = communities.get(community);
-        var grant = grants.trusted(node);
-        return record != null
-                && grant != null
-                && record.payload().members().contains(node)
-                && grant.payload().communities().contains(community);
-    }
-
-    /**
-     * Returns a node's backbone peers: nodes in other sites to which it has a tunnel only for
-     * exchanging records. Two nodes are backbone peers only if each node's grant lists the other.
-     */
-    public SortedSet<Subject> backbone(Subject node) {
-        var own = grants.trusted(node);
-        var peers = new TreeSet<Subject>();
-        if (own != null) {
-            for (var peer : own.payload().backbone()) {
-                var grant = grants.trusted(peer);
-                if (grant != null && grant.payload().backbone().contains(node)) {
-                    peers.add(peer);
-                }
-            }
-        }
-        return peers;
-    }
-
-    /** Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes. */
-    public ScopeSubscriptions subscriptions(Subject self) {
-        return ScopeSubscriptions.of(self, this);
-    }
-
-    /** Returns the scopes that a node is authorized to read. */
-    public ReadableScopes scopeAcl(Subject node) {
-        return ReadableScopes.of(node, this);
-    }
-
-    /**
-     * Returns the differences from an earlier view. The cost depends on their number if this view
-     * was updated from the other, and otherwise on the size of both views.
-     */
-    public ViewChange since(View before) {
-        return new ViewChange(
-                new TreeSet<>(grants.changedSince(before.grants)),
-                new TreeSet<>(endpoints.locations().changedKeys(before.endpoints.locations())),
-                new TreeSet<>(communities.changedKeys(before.communities)));
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof View that
-                && trust.equals(that.trust)
-                && Objects.equals(settings, that.settings)
-                && grants().equals(that.grants())
-                && communities.equals(that.communities)
-                && endpoints.equals(that.endpoints)
-                && clusterSet().equals(that.clusterSet())
-                && epoch() == that.epoch();
-    }
-
-    @Override
-    public int hashCode() {
-        return Objects.hash(settings, communities);
-    }
+  @Override
+  public int hashCode() {
+    return Objects.hash(settings, communities);
+  }
 }

@@ -14,6 +14,6 @@ import java.util.SortedSet;
  * @param communities the names of the Communities that were added, removed or modified
  */
 public record ViewChange(
-        SortedSet<Subject> changedGrants,
-        SortedSet<Subject> changedEndpoints,
-        SortedSet<String> communities) {}
+    SortedSet<Subject> changedGrants,
+    SortedSet<Subject> changedEndpoints,
+    SortedSet<String> communities) {}

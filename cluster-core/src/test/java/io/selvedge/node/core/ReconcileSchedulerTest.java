@@ -23,62 +23,60 @@ import org.junit.jupiter.api.Test;
  * Tests the scheduling of plans that require the same host state and differ only in their reasons.
  */
 class ReconcileSchedulerTest {
-    private static final Duration INTERVAL = Duration.ofSeconds(30);
-    private final List<NodeEffect> effects = new ArrayList<>();
-    private final ReconcileScheduler scheduler =
-            new ReconcileScheduler(INTERVAL, Backoff.between(INTERVAL, INTERVAL), effects::add);
-    private final Plan red = plan("red");
-    private final Plan blue = plan("blue");
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+  private final List<NodeEffect> effects = new ArrayList<>();
+  private final ReconcileScheduler scheduler =
+      new ReconcileScheduler(INTERVAL, Backoff.between(INTERVAL, INTERVAL), effects::add);
+  private final Plan red = plan("red");
+  private final Plan blue = plan("blue");
 
-    private static Plan plan(String community) {
-        var edges =
-                List.of(
-                        new NodeShape(1, "a", Attachment.NATED),
-                        new NodeShape(2, "b", Attachment.PUBLIC));
-        return Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of(community, Set.of(1, 2)))));
-    }
+  private static Plan plan(String community) {
+    var edges =
+        List.of(new NodeShape(1, "a", Attachment.NATED), new NodeShape(2, "b", Attachment.PUBLIC));
+    return Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of(community, Set.of(1, 2)))));
+  }
 
-    @BeforeEach
-    void applyFirstPlan() {
-        scheduler.setDesired(red);
-        scheduler.onApplied(red);
-        effects.clear();
-    }
+  @BeforeEach
+  void applyFirstPlan() {
+    scheduler.setDesired(red);
+    scheduler.onApplied(red);
+    effects.clear();
+  }
 
-    @Test
-    void reasonChangeNeitherTriggersNorDelaysResync() {
-        scheduler.setDesired(blue);
+  @Test
+  void reasonChangeNeitherTriggersNorDelaysResync() {
+    scheduler.setDesired(blue);
 
-        assertThat(scheduler.onApplied(blue)).isTrue();
-        assertThat(effects).containsExactly(new Reconcile(blue, ReconcileKind.REASONS_ONLY));
-    }
+    assertThat(scheduler.onApplied(blue)).isTrue();
+    assertThat(effects).containsExactly(new Reconcile(blue, ReconcileKind.REASONS_ONLY));
+  }
 
-    @Test
-    void reasonChangeKeepsPendingDriftCheck() {
-        scheduler.setDesired(blue);
-        scheduler.resync();
-        scheduler.setDesired(red);
-        scheduler.onApplied(blue);
+  @Test
+  void reasonChangeKeepsPendingDriftCheck() {
+    scheduler.setDesired(blue);
+    scheduler.resync();
+    scheduler.setDesired(red);
+    scheduler.onApplied(blue);
 
-        assertThat(effects).endsWith(new Reconcile(red, ReconcileKind.DRIFT));
-    }
+    assertThat(effects).endsWith(new Reconcile(red, ReconcileKind.DRIFT));
+  }
 
-    @Test
-    void reasonChangeDuringResyncKeepsNextResync() {
-        scheduler.resync();
-        scheduler.setDesired(blue);
-        scheduler.onApplied(red);
-        scheduler.onApplied(blue);
+  @Test
+  void reasonChangeDuringResyncKeepsNextResync() {
+    scheduler.resync();
+    scheduler.setDesired(blue);
+    scheduler.onApplied(red);
+    scheduler.onApplied(blue);
 
-        assertThat(effects).containsOnlyOnce(new NodeEffect.ScheduleResync(INTERVAL));
-    }
+    assertThat(effects).containsOnlyOnce(new NodeEffect.ScheduleResync(INTERVAL));
+  }
 
-    @Test
-    void reasonChangeAfterFailureRunsFullPass() {
-        scheduler.resync();
-        scheduler.onPartlyApplied(red);
-        scheduler.setDesired(blue);
+  @Test
+  void reasonChangeAfterFailureRunsFullPass() {
+    scheduler.resync();
+    scheduler.onPartlyApplied(red);
+    scheduler.setDesired(blue);
 
-        assertThat(effects).endsWith(new Reconcile(blue, ReconcileKind.CHANGE));
-    }
+    assertThat(effects).endsWith(new Reconcile(blue, ReconcileKind.CHANGE));
+  }
 }

@@ -32,154 +32,143 @@ import org.jspecify.annotations.Nullable;
  * if the connector is up.
  */
 final class FakeEdge {
-    static final long STEP = 80;
+  static final long STEP = 80;
 
-    /** The time in milliseconds after which an unanswered probe is reported as missed. */
-    static final long TIMEOUT = 500;
+  /** The time in milliseconds after which an unanswered probe is reported as missed. */
+  static final long TIMEOUT = 500;
 
-    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
-    private final Plan plan;
-    private final Map<String, IkeSa> established = new TreeMap<>();
-    private final List<PathAction> done = new ArrayList<>();
-    private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
-    private @Nullable PathDecision last;
-    private long lastId;
+  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
+  private final Plan plan;
+  private final Map<String, IkeSa> established = new TreeMap<>();
+  private final List<PathAction> done = new ArrayList<>();
+  private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
+  private @Nullable PathDecision last;
+  private long lastId;
 
-    FakeEdge(Plan plan) {
-        this.plan = plan;
+  FakeEdge(Plan plan) {
+    this.plan = plan;
+  }
+
+  /**
+   * Runs one round of probes, and then runs the path logic if the real actor would.
+   *
+   * @param up returns whether the named connector takes part in IKE exchanges
+   * @param answers returns whether the named connector answers this probe
+   */
+  void step(long now, Predicate<String> up, Predicate<String> answers) {
+    boolean due = last == null || now % (12 * STEP) == 0;
+    while (!unanswered.isEmpty() && unanswered.getFirst().getKey() <= now) {
+      logic.onConnectorTimeout(unanswered.removeFirst().getValue(), now);
     }
-
-    /**
-     * Runs one round of probes, and then runs the path logic if the real actor would.
-     *
-     * @param up returns whether the named connector takes part in IKE exchanges
-     * @param answers returns whether the named connector answers this probe
-     */
-    void step(long now, Predicate<String> up, Predicate<String> answers) {
-        boolean due = last == null || now % (12 * STEP) == 0;
-        while (!unanswered.isEmpty() && unanswered.getFirst().getKey() <= now) {
-            logic.onConnectorTimeout(unanswered.removeFirst().getValue(), now);
-        }
-        for (var peer : plan.peers().values()) {
-            if (last == null || !last.monitoredConnectors().contains(peer.address())) {
-                continue;
-            }
-            if (answers.test(peer.name())) {
-                due |= logic.onConnectorReply(peer.address(), now);
-            } else {
-                unanswered.add(Map.entry(now + TIMEOUT, peer.address()));
-            }
-        }
-        while (due) {
-            var before = Map.copyOf(established);
-            last =
-                    logic.step(
-                            plan,
-                            new IkeSaAndRouteSnapshot(
-                                            List.copyOf(established.values()),
-                                            List.of(),
-                                            new TreeSet<>())
-                                    .matchedTo(plan),
-                            now);
-            last.actions().stream()
-                    .filter(action ->
-                            action instanceof PathAction.Terminate || up.test(action.peer()))
-                    .forEach(this::perform);
-            due = !before.equals(established);
-        }
+    for (var peer : plan.peers().values()) {
+      if (last == null || !last.monitoredConnectors().contains(peer.address())) {
+        continue;
+      }
+      if (answers.test(peer.name())) {
+        due |= logic.onConnectorReply(peer.address(), now);
+      } else {
+        unanswered.add(Map.entry(now + TIMEOUT, peer.address()));
+      }
     }
-
-    /** Runs one round of probes that follow the path of pod traffic. */
-    void probePods(long now, Predicate<String> forwards) {
-        plan.peers()
-                .values()
-                .forEach(peer -> logic.podsProbed(peer.address(), forwards.test(peer.name()), now));
+    while (due) {
+      var before = Map.copyOf(established);
+      last =
+          logic.step(
+              plan,
+              new IkeSaAndRouteSnapshot(
+                      List.copyOf(established.values()), List.of(), new TreeSet<>())
+                  .matchedTo(plan),
+              now);
+      last.actions().stream()
+          .filter(action -> action instanceof PathAction.Terminate || up.test(action.peer()))
+          .forEach(this::perform);
+      due = !before.equals(established);
     }
+  }
 
-    private void perform(PathAction action) {
-        done.add(action);
-        var peer =
-                plan.peers().values().stream()
-                        .filter(each -> each.name().equals(action.peer()))
-                        .findFirst()
-                        .orElseThrow();
-        var connection = Objects.requireNonNull(peer.connection());
-        var transit = Objects.requireNonNull(connection.transit());
-        switch (action) {
-            case PathAction.Terminate _ -> established.remove(peer.name());
-            case PathAction.Initiate _, PathAction.Reauthenticate _ ->
-                    put(
-                            peer,
-                            ++lastId,
-                            List.of(
-                                    child(
-                                            connection.localSelectors(),
-                                            connection.remoteSelectors())));
-            case PathAction.AddTransitSa _, PathAction.Rekey _ -> {
-                var existing = Objects.requireNonNull(established.get(peer.name()));
-                put(
-                        peer,
-                        existing.id(),
-                        List.of(
-                                existing.children().getFirst(),
-                                child(transit.local(), transit.remote())));
-            }
-        }
-    }
+  /** Runs one round of probes that follow the path of pod traffic. */
+  void probePods(long now, Predicate<String> forwards) {
+    plan.peers()
+        .values()
+        .forEach(peer -> logic.podsProbed(peer.address(), forwards.test(peer.name()), now));
+  }
 
-    private IkeSa.ChildSa child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-        return new IkeSa.ChildSa(++lastId, local, remote, "", "", 0, 0);
+  private void perform(PathAction action) {
+    done.add(action);
+    var peer =
+        plan.peers().values().stream()
+            .filter(each -> each.name().equals(action.peer()))
+            .findFirst()
+            .orElseThrow();
+    var connection = Objects.requireNonNull(peer.connection());
+    var transit = Objects.requireNonNull(connection.transit());
+    switch (action) {
+      case PathAction.Terminate _ -> established.remove(peer.name());
+      case PathAction.Initiate _, PathAction.Reauthenticate _ ->
+          put(
+              peer,
+              ++lastId,
+              List.of(child(connection.localSelectors(), connection.remoteSelectors())));
+      case PathAction.AddTransitSa _, PathAction.Rekey _ -> {
+        var existing = Objects.requireNonNull(established.get(peer.name()));
+        put(
+            peer,
+            existing.id(),
+            List.of(existing.children().getFirst(), child(transit.local(), transit.remote())));
+      }
     }
+  }
 
-    private void put(PeerPlan peer, long id, List<IkeSa.ChildSa> children) {
-        var connection = Objects.requireNonNull(peer.connection());
-        var at = connection.remoteAddresses().getFirst();
-        established.put(
-                peer.name(),
-                new IkeSa(
-                        id,
-                        connection.name(),
-                        peer.name(),
-                        IkeSa.State.ESTABLISHED,
-                        true,
-                        at,
-                        at,
-                        4500,
-                        Duration.ZERO,
-                        false,
-                        children));
-    }
+  private IkeSa.ChildSa child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+    return new IkeSa.ChildSa(++lastId, local, remote, "", "", 0, 0);
+  }
 
-    /**
-     * Returns the name of the connector whose transit CHILD_SA would receive a packet, or {@code
-     * "none"}.
-     */
-    String activeConnector() {
-        return established.values().stream()
-                .filter(each -> each.children().size() == 2)
-                .max(Comparator.comparingLong(IkeSa::newestChildId))
-                .map(IkeSa::remoteId)
-                .orElse("none");
-    }
+  private void put(PeerPlan peer, long id, List<IkeSa.ChildSa> children) {
+    var connection = Objects.requireNonNull(peer.connection());
+    var at = connection.remoteAddresses().getFirst();
+    established.put(
+        peer.name(),
+        new IkeSa(
+            id,
+            connection.name(),
+            peer.name(),
+            IkeSa.State.ESTABLISHED,
+            true,
+            at,
+            at,
+            4500,
+            Duration.ZERO,
+            false,
+            children));
+  }
 
-    String preferred() {
-        return Objects.requireNonNull(
-                        plan.peers()
-                                .get(
-                                        ConnectorRanker.preferred(
-                                                        plan.self(), plan.peers().keySet())
-                                                .getFirst()))
-                .name();
-    }
+  /**
+   * Returns the name of the connector whose transit CHILD_SA would receive a packet, or {@code
+   * "none"}.
+   */
+  String activeConnector() {
+    return established.values().stream()
+        .filter(each -> each.children().size() == 2)
+        .max(Comparator.comparingLong(IkeSa::newestChildId))
+        .map(IkeSa::remoteId)
+        .orElse("none");
+  }
 
-    List<Payload> published() {
-        return Objects.requireNonNull(last).localRecords();
-    }
+  String preferred() {
+    return Objects.requireNonNull(
+            plan.peers()
+                .get(ConnectorRanker.preferred(plan.self(), plan.peers().keySet()).getFirst()))
+        .name();
+  }
 
-    /** Returns the actions performed since the previous call. */
-    List<PathAction> done() {
-        var all = List.copyOf(done);
-        done.clear();
-        return all;
-    }
+  List<Payload> published() {
+    return Objects.requireNonNull(last).localRecords();
+  }
+
+  /** Returns the actions performed since the previous call. */
+  List<PathAction> done() {
+    var all = List.copyOf(done);
+    done.clear();
+    return all;
+  }
 }

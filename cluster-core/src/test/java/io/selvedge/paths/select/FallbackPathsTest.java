@@ -38,200 +38,180 @@ import org.junit.jupiter.api.Test;
  * Edge 2 is its peer, and edge 3 is a relay.
  */
 class FallbackPathsTest {
-    private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.0.2.2"), null);
-    private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
+  private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.0.2.2"), null);
+  private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
 
-    private final ProbeReplyLog probes = new ProbeReplyLog();
-    private final PathSelector logic = new PathSelector(probes);
-    private Plan plan = plan(1);
-    private Duration age = EdgeRelayFallback.MIN_TUNNEL_AGE;
-    private long now;
+  private final ProbeReplyLog probes = new ProbeReplyLog();
+  private final PathSelector logic = new PathSelector(probes);
+  private Plan plan = plan(1);
+  private Duration age = EdgeRelayFallback.MIN_TUNNEL_AGE;
+  private long now;
 
-    @Test
-    void deletesUnresponsiveTunnelToUseEdgeRelay() {
-        assertThat(deletedPeers(simulate(List.of(2, 3), List.of(2, 3)))).isEmpty();
-        long stallEnd = now + PathQuality.STALL_MILLIS;
-        while (now <= stallEnd && deletedPeers(simulate(List.of(2, 3), List.of(3))).isEmpty()) {
-            // The peer may only be stalled.
+  @Test
+  void deletesUnresponsiveTunnelToUseEdgeRelay() {
+    assertThat(deletedPeers(simulate(List.of(2, 3), List.of(2, 3)))).isEmpty();
+    long stallEnd = now + PathQuality.STALL_MILLIS;
+    while (now <= stallEnd && deletedPeers(simulate(List.of(2, 3), List.of(3))).isEmpty()) {
+      // The peer may only be stalled.
+    }
+    assertThat(now).as("the time of the deletion").isGreaterThan(stallEnd);
+    assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
+
+    assertThat(simulate(List.of(3), List.of(3)))
+        .extracting(PathAction::peer)
+        .doesNotContain(peer(2).name());
+    assertThat(simulate(List.of(0, 3), List.of(0, 3)))
+        .extracting(PathAction::peer)
+        .contains(peer(2).name());
+  }
+
+  @Test
+  void keepsTunnelThatIsNotProbed() {
+    var _ = simulate(List.of(2, 3), List.of(2, 3));
+    for (int round = 0; round < 2 * ProbeReplyLog.MISS_THRESHOLD_NO_TIMEOUT; round++) {
+      now += 2_000;
+      probes.answered(peer(3).address(), 0, now);
+      var decision =
+          logic.step(plan, observe(Stream.of(established(2, true), established(3, true))), now);
+      assertThat(deletedPeers(decision.actions())).isEmpty();
+    }
+  }
+
+  @Test
+  void keepsTunnelIfNewOrConnectorIsUpOrAllAreDown() {
+    assertThat(deletedPeers(simulate(List.of(0, 2, 3), List.of(0, 3)))).isEmpty();
+    now += ProbeReplyLog.FRESH_MILLIS;
+    assertThat(deletedPeers(simulate(List.of(2, 3), List.of()))).isEmpty();
+    age = Duration.ZERO;
+    assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).isEmpty();
+  }
+
+  @Test
+  void usesEdgeRelayUntilConnectorResponds() {
+    var _ = simulate(List.of(0, 3), List.of(3));
+    assertThat(relay()).isEqualTo(peer(3).name());
+
+    var connecting = sa(0, IkeSa.State.CONNECTING, List.of());
+    var _ = logic.step(plan, observe(Stream.of(connecting, established(3, true))), now);
+    assertThat(relay()).as("the failed tunnel is being initiated again").isEqualTo(peer(3).name());
+
+    var _ = simulate(List.of(0, 3), List.of(0, 3));
+    assertThat(relay()).isEqualTo(peer(0).name());
+  }
+
+  @Test
+  void deletesTunnelsOnExhaustedUplinkRegardlessOfInitiator() {
+    plan = plan(2);
+    var observed = observe(Stream.of(established(0, true), established(1, true)));
+    var moving =
+        new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
+            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+    assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions())).isEmpty();
+
+    plan =
+        new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address()))
+            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+    var decision = logic.step(plan, observed.matchedTo(plan), 1);
+    assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
+    assertThat(peer(1).connection())
+        .returns(false, Connection::initiator)
+        .returns(WIFI.address(), Connection::localAddress);
+    assertThat(decision.natTraversal().uplinks()).containsOnly(WIFI.address());
+  }
+
+  /** Simulates three seconds of probes and returns the resulting actions. */
+  private List<PathAction> simulate(List<Integer> established, List<Integer> answering) {
+    var actions = new ArrayList<PathAction>();
+    for (long end = now + 3_000; now < end; now += 100) {
+      for (int number : established) {
+        if (answering.contains(number)) {
+          probes.answered(peer(number).address(), 0, now);
+        } else {
+          probes.timedOut(peer(number).address());
         }
-        assertThat(now).as("the time of the deletion").isGreaterThan(stallEnd);
-        assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
-
-        assertThat(simulate(List.of(3), List.of(3)))
-                .extracting(PathAction::peer)
-                .doesNotContain(peer(2).name());
-        assertThat(simulate(List.of(0, 3), List.of(0, 3)))
-                .extracting(PathAction::peer)
-                .contains(peer(2).name());
+      }
+      actions.addAll(
+          logic
+              .step(
+                  plan,
+                  observe(
+                      established.stream()
+                          .map(each -> established(each, answering.contains(each)))),
+                  now)
+              .actions());
     }
+    return actions;
+  }
 
-    @Test
-    void keepsTunnelThatIsNotProbed() {
-        var _ = simulate(List.of(2, 3), List.of(2, 3));
-        for (int round = 0; round < 2 * ProbeReplyLog.MISS_THRESHOLD_NO_TIMEOUT; round++) {
-            now += 2_000;
-            probes.answered(peer(3).address(), 0, now);
-            var decision =
-                    logic.step(
-                            plan,
-                            observe(Stream.of(established(2, true), established(3, true))),
-                            now);
-            assertThat(deletedPeers(decision.actions())).isEmpty();
-        }
-    }
+  private static List<String> deletedPeers(List<PathAction> actions) {
+    return actions.stream()
+        .filter(PathAction.Terminate.class::isInstance)
+        .map(PathAction::peer)
+        .toList();
+  }
 
-    @Test
-    void keepsTunnelIfNewOrConnectorIsUpOrAllAreDown() {
-        assertThat(deletedPeers(simulate(List.of(0, 2, 3), List.of(0, 3)))).isEmpty();
-        now += ProbeReplyLog.FRESH_MILLIS;
-        assertThat(deletedPeers(simulate(List.of(2, 3), List.of()))).isEmpty();
-        age = Duration.ZERO;
-        assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).isEmpty();
-    }
+  private String relay() {
+    return String.valueOf(
+        Objects.requireNonNull(logic.paths().get(peer(2).name())).details().relay());
+  }
 
-    @Test
-    void usesEdgeRelayUntilConnectorResponds() {
-        var _ = simulate(List.of(0, 3), List.of(3));
-        assertThat(relay()).isEqualTo(peer(3).name());
+  private IkeSaAndRouteSnapshot observe(Stream<IkeSa> sas) {
+    var all = sas.toList();
+    Predicate<IkeSa> toConnector = each -> each.remoteId().equals(peer(0).name());
+    return new IkeSaAndRouteSnapshot(
+            all.stream().filter(toConnector).toList(),
+            all.stream().filter(toConnector.negate()).toList(),
+            Collections.emptySortedSet())
+        .matchedTo(plan);
+  }
 
-        var connecting = sa(0, IkeSa.State.CONNECTING, List.of());
-        var _ = logic.step(plan, observe(Stream.of(connecting, established(3, true))), now);
-        assertThat(relay())
-                .as("the failed tunnel is being initiated again")
-                .isEqualTo(peer(3).name());
+  private IkeSa established(int number, boolean answers) {
+    var connection = Objects.requireNonNull(peer(number).connection());
+    var own =
+        new IkeSa.ChildSa(
+            number + 1,
+            connection.localSelectors(),
+            connection.remoteSelectors(),
+            "",
+            "",
+            answers ? now + 1 : 1,
+            now);
+    var transitChild =
+        Optional.ofNullable(connection.transit()).stream()
+            .map(all -> new IkeSa.ChildSa(number + 11, all.local(), all.remote(), "", "", 0, 0));
+    return sa(
+        number, IkeSa.State.ESTABLISHED, Stream.concat(Stream.of(own), transitChild).toList());
+  }
 
-        var _ = simulate(List.of(0, 3), List.of(0, 3));
-        assertThat(relay()).isEqualTo(peer(0).name());
-    }
+  private IkeSa sa(int number, IkeSa.State state, List<IkeSa.ChildSa> children) {
+    var connection = Objects.requireNonNull(peer(number).connection());
+    return new IkeSa(
+        number + 1,
+        connection.name(),
+        connection.remoteId(),
+        state,
+        connection.initiator(),
+        LTE.address(),
+        Fabrics.underlay(number),
+        4500,
+        age,
+        false,
+        children);
+  }
 
-    @Test
-    void deletesTunnelsOnExhaustedUplinkRegardlessOfInitiator() {
-        plan = plan(2);
-        var observed = observe(Stream.of(established(0, true), established(1, true)));
-        var moving =
-                new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
-                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
-        assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions()))
-                .isEmpty();
+  private PeerPlan peer(int number) {
+    return Objects.requireNonNull(plan.peers().get(subject(number)));
+  }
 
-        plan =
-                new UplinkChoice(
-                                List.of(WIFI),
-                                List.of(WIFI, LTE),
-                                null,
-                                false,
-                                List.of(LTE.address()))
-                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
-        var decision = logic.step(plan, observed.matchedTo(plan), 1);
-        assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
-        assertThat(peer(1).connection())
-                .returns(false, Connection::initiator)
-                .returns(WIFI.address(), Connection::localAddress);
-        assertThat(decision.natTraversal().uplinks()).containsOnly(WIFI.address());
-    }
-
-    /** Simulates three seconds of probes and returns the resulting actions. */
-    private List<PathAction> simulate(List<Integer> established, List<Integer> answering) {
-        var actions = new ArrayList<PathAction>();
-        for (long end = now + 3_000; now < end; now += 100) {
-            for (int number : established) {
-                if (answering.contains(number)) {
-                    probes.answered(peer(number).address(), 0, now);
-                } else {
-                    probes.timedOut(peer(number).address());
-                }
-            }
-            actions.addAll(
-                    logic.step(
-                                    plan,
-                                    observe(
-                                            established.stream()
-                                                    .map(each ->
-                                                            established(
-                                                                    each,
-                                                                    answering.contains(each)))),
-                                    now)
-                            .actions());
-        }
-        return actions;
-    }
-
-    private static List<String> deletedPeers(List<PathAction> actions) {
-        return actions.stream()
-                .filter(PathAction.Terminate.class::isInstance)
-                .map(PathAction::peer)
-                .toList();
-    }
-
-    private String relay() {
-        return String.valueOf(
-                Objects.requireNonNull(logic.paths().get(peer(2).name())).details().relay());
-    }
-
-    private IkeSaAndRouteSnapshot observe(Stream<IkeSa> sas) {
-        var all = sas.toList();
-        Predicate<IkeSa> toConnector = each -> each.remoteId().equals(peer(0).name());
-        return new IkeSaAndRouteSnapshot(
-                        all.stream().filter(toConnector).toList(),
-                        all.stream().filter(toConnector.negate()).toList(),
-                        Collections.emptySortedSet())
-                .matchedTo(plan);
-    }
-
-    private IkeSa established(int number, boolean answers) {
-        var connection = Objects.requireNonNull(peer(number).connection());
-        var own =
-                new IkeSa.ChildSa(
-                        number + 1,
-                        connection.localSelectors(),
-                        connection.remoteSelectors(),
-                        "",
-                        "",
-                        answers ? now + 1 : 1,
-                        now);
-        var transitChild =
-                Optional.ofNullable(connection.transit()).stream()
-                        .map(all ->
-                                new IkeSa.ChildSa(
-                                        number + 11, all.local(), all.remote(), "", "", 0, 0));
-        return sa(
-                number,
-                IkeSa.State.ESTABLISHED,
-                Stream.concat(Stream.of(own), transitChild).toList());
-    }
-
-    private IkeSa sa(int number, IkeSa.State state, List<IkeSa.ChildSa> children) {
-        var connection = Objects.requireNonNull(peer(number).connection());
-        return new IkeSa(
-                number + 1,
-                connection.name(),
-                connection.remoteId(),
-                state,
-                connection.initiator(),
-                LTE.address(),
-                Fabrics.underlay(number),
-                4500,
-                age,
-                false,
-                children);
-    }
-
-    private PeerPlan peer(int number) {
-        return Objects.requireNonNull(plan.peers().get(subject(number)));
-    }
-
-    private static Plan plan(int node) {
-        var shapes =
-                IntStream.of(1, 2, 3, 4)
-                        .mapToObj(number ->
-                                new NodeShape(
-                                        number,
-                                        "site" + number,
-                                        number == 1 ? Attachment.NATED : Attachment.PUBLIC))
-                        .toList();
-        var records =
-                Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
-        return Fabrics.plan(
-                node, Fabrics.view(Fabrics.withRoles(3, List.of(Role.EDGE, Role.RELAY), records)));
-    }
+  private static Plan plan(int node) {
+    var shapes =
+        IntStream.of(1, 2, 3, 4)
+            .mapToObj(number ->
+                new NodeShape(
+                    number, "site" + number, number == 1 ? Attachment.NATED : Attachment.PUBLIC))
+            .toList();
+    var records = Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
+    return Fabrics.plan(
+        node, Fabrics.view(Fabrics.withRoles(3, List.of(Role.EDGE, Role.RELAY), records)));
+  }
 }

@@ -38,198 +38,189 @@ import org.junit.jupiter.api.Test;
  * daemons.
  */
 class IkeWorkersTest {
-    private static final int OTHER_CONNECTOR = 17;
+  private static final int OTHER_CONNECTOR = 17;
 
-    private final Plan connector = plan(0, true);
-    private final Plan edge = plan(1, true);
-    private final IkeWorkerDaemon worker =
-            IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
-    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
-    private Plan currentPlan = edge;
-    private long now;
+  private final Plan connector = plan(0, true);
+  private final Plan edge = plan(1, true);
+  private final IkeWorkerDaemon worker =
+      IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
+  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
+  private Plan currentPlan = edge;
+  private long now;
 
-    @Test
-    void eachEdgeConnectsToWorkerThatHasItsConnection() {
-        for (int node = 1; node < OTHER_CONNECTOR; node++) {
-            var key = connection(connector, node).key();
-            assertThat(IkeWorkerDaemon.ALL)
-                    .filteredOn(each -> each.resources(connector).containsKey(key))
-                    .extracting(IkeWorkerDaemon::port)
-                    .containsExactly(connection(plan(node, true), 0).remotePort());
-        }
-        assertThat(IkeWorkerDaemon.ALL)
-                .as("two edge connections and the key")
-                .allMatch(each -> each.resources(connector).size() == 3);
+  @Test
+  void eachEdgeConnectsToWorkerThatHasItsConnection() {
+    for (int node = 1; node < OTHER_CONNECTOR; node++) {
+      var key = connection(connector, node).key();
+      assertThat(IkeWorkerDaemon.ALL)
+          .filteredOn(each -> each.resources(connector).containsKey(key))
+          .extracting(IkeWorkerDaemon::port)
+          .containsExactly(connection(plan(node, true), 0).remotePort());
     }
+    assertThat(IkeWorkerDaemon.ALL)
+        .as("two edge connections and the key")
+        .allMatch(each -> each.resources(connector).size() == 3);
+  }
 
-    @Test
-    void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
-        assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
-        assertThat(connection(IkeWorkerFallbackPlanRewriter.of(edge, Set.of(subject(0))), 0))
-                .isEqualTo(connection(plan(1, false), 0));
-        assertThat(worker.resources(plan(0, false))).isEmpty();
-        assertThat(worker.resources(edge)).isEmpty();
-    }
+  @Test
+  void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
+    assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
+    assertThat(connection(IkeWorkerFallbackPlanRewriter.of(edge, Set.of(subject(0))), 0))
+        .isEqualTo(connection(plan(1, false), 0));
+    assertThat(worker.resources(plan(0, false))).isEmpty();
+    assertThat(worker.resources(edge)).isEmpty();
+  }
 
-    @Test
-    void routesToNewestTunnelThatCoversTraffic() {
-        assertThat(devices(tunnel(60, true))).containsOnly("ipsec0");
-        assertThat(devices(tunnel(60, true), tunnel(0, false).withWorker(worker)))
-                .containsOnly("ipsec0");
-        assertThat(devices(tunnel(60, true), tunnel(1, true).withWorker(worker)))
-                .containsOnly(worker.device());
-        assertThat(devices(tunnel(1, true), tunnel(60, true).withWorker(worker)))
-                .containsOnly("ipsec0");
-        assertThat(devices(tunnel(0, false).withWorker(worker))).containsOnly(worker.device());
-    }
+  @Test
+  void routesToNewestTunnelThatCoversTraffic() {
+    assertThat(devices(tunnel(60, true))).containsOnly("ipsec0");
+    assertThat(devices(tunnel(60, true), tunnel(0, false).withWorker(worker)))
+        .containsOnly("ipsec0");
+    assertThat(devices(tunnel(60, true), tunnel(1, true).withWorker(worker)))
+        .containsOnly(worker.device());
+    assertThat(devices(tunnel(1, true), tunnel(60, true).withWorker(worker)))
+        .containsOnly("ipsec0");
+    assertThat(devices(tunnel(0, false).withWorker(worker))).containsOnly(worker.device());
+  }
 
-    @Test
-    void deletesOlderDuplicateAcrossDaemonsRegardlessOfId() {
-        var older = tunnel(60, true).withWorker(worker);
-        var both = observe(tunnel(1, true), older);
-        var _ = logic.step(connector, both, 0);
+  @Test
+  void deletesOlderDuplicateAcrossDaemonsRegardlessOfId() {
+    var older = tunnel(60, true).withWorker(worker);
+    var both = observe(tunnel(1, true), older);
+    var _ = logic.step(connector, both, 0);
 
-        assertThat(
-                        logic.step(connector, both, 30_000).actions().stream()
-                                .flatMap(each ->
-                                        each instanceof PathAction.Terminate(_, var id, _, _)
-                                                ? Stream.of(id)
-                                                : Stream.empty()))
-                .containsOnly(older.id());
-    }
-
-    @Test
-    void edgeUsesMainDaemonWhileOnlyWorkerIsUnresponsive() {
-        assertThat(ports(20, _ -> false)).containsExactly(worker.port());
-        assertThat(ports(4, port -> port != worker.port()))
-                .as("a connector is starting")
-                .containsExactly(worker.port());
-        assertThat(ports(20, _ -> true)).containsExactly(worker.port());
-        assertThat(ports(200, port -> port != worker.port())).containsExactly(worker.port(), 500);
-        assertThat(ports(70, _ -> true)).containsExactly(500, worker.port());
-    }
-
-    @Test
-    void edgeSwitchesFromTcpToMainDaemon() {
-        assertThat(ports(20, port -> port == TcpFallbackPlanRewriter.PORT))
-                .containsExactly(worker.port(), TcpFallbackPlanRewriter.PORT);
-        assertThat(ports(20, port -> port != worker.port()))
-                .containsExactly(TcpFallbackPlanRewriter.PORT, 500);
-    }
-
-    @Test
-    void keepsNewTunnelUntilConnectorCanInstallRoutes() {
-        var firstDeleted = IntStream.range(0, 30).filter(this::isDeletedAsStale).findFirst();
-
-        assertThat(firstDeleted).hasValue((int) StaleSaDetector.WORKER_ROUTE_DELAY.toSeconds());
-    }
-
-    private boolean isDeletedAsStale(int second) {
-        var connection = connection(edge, 0);
-        var child =
-                new IkeSa.ChildSa(
-                        1,
-                        connection.localSelectors(),
-                        connection.remoteSelectors(),
-                        "",
-                        "",
-                        0,
-                        5L * second);
-        var sa =
-                new IkeSa(
-                        1,
-                        connection.name(),
-                        connection.remoteId(),
-                        IkeSa.State.ESTABLISHED,
-                        true,
-                        Fabrics.underlay(1),
-                        Fabrics.underlay(0),
-                        worker.port(),
-                        Duration.ofSeconds(second),
-                        false,
-                        List.of(child));
-        var decision = logic.step(edge, observe(sa), second * 1_000L);
-        decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
-        return decision.actions().stream()
-                .anyMatch(each -> each.cause().contains("the peer appears to have lost it"));
-    }
-
-    /**
-     * Runs for the given number of seconds without any tunnel, and returns the sequence of remote
-     * ports that the edge connects to.
-     */
-    private List<Integer> ports(int seconds, IntPredicate answering) {
-        var ports = new ArrayList<Integer>();
-        for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
-            var decision = logic.step(currentPlan, observe(), now);
-            decision.ikeProbeTargets().stream()
-                    .filter(probe -> answering.test(probe.port()))
-                    .flatMap(probe -> Stream.of(probe, probe))
-                    .forEach(probe -> logic.onIkeProbeReply(probe, now));
-            currentPlan =
-                    TcpFallbackPlanRewriter.of(
-                            IkeWorkerFallbackPlanRewriter.of(edge, decision.workerBypassed()),
-                            decision.udpBlocked());
-            int port = connection(currentPlan, 0).remotePort();
-            if (ports.isEmpty() || ports.getLast() != port) {
-                ports.add(port);
-            }
-        }
-        return ports;
-    }
-
-    private Stream<String> devices(IkeSa... established) {
-        return logic.step(connector, observe(established), 0).routes().values().stream()
+    assertThat(
+            logic.step(connector, both, 30_000).actions().stream()
                 .flatMap(each ->
-                        each.resource() instanceof Route route
-                                        && route.table() == HostNetworkSettings.PATH_TABLE
-                                ? Stream.of(route.device())
-                                : Stream.empty());
-    }
+                    each instanceof PathAction.Terminate(_, var id, _, _)
+                        ? Stream.of(id)
+                        : Stream.empty()))
+        .containsOnly(older.id());
+  }
 
-    private IkeSaAndRouteSnapshot observe(IkeSa... established) {
-        return new IkeSaAndRouteSnapshot(List.of(established), List.of(), new TreeSet<>())
-                .matchedTo(connector);
-    }
+  @Test
+  void edgeUsesMainDaemonWhileOnlyWorkerIsUnresponsive() {
+    assertThat(ports(20, _ -> false)).containsExactly(worker.port());
+    assertThat(ports(4, port -> port != worker.port()))
+        .as("a connector is starting")
+        .containsExactly(worker.port());
+    assertThat(ports(20, _ -> true)).containsExactly(worker.port());
+    assertThat(ports(200, port -> port != worker.port())).containsExactly(worker.port(), 500);
+    assertThat(ports(70, _ -> true)).containsExactly(500, worker.port());
+  }
 
-    /** Returns the connector's end of the edge's tunnel, with the given age in seconds. */
-    private IkeSa tunnel(int seconds, boolean withTransit) {
-        var connection = connection(connector, 1);
-        var children =
-                Stream.<TrafficSelectors>of(
-                                new TrafficSelectors(
-                                        connection.localSelectors(), connection.remoteSelectors()),
-                                Objects.requireNonNull(connection.transit()))
-                        .limit(withTransit ? 2 : 1)
-                        .map(each ->
-                                new IkeSa.ChildSa(1, each.local(), each.remote(), "", "", 1, 1))
-                        .toList();
-        return new IkeSa(
-                1,
-                connection.name(),
-                connection.remoteId(),
-                IkeSa.State.ESTABLISHED,
-                false,
-                Fabrics.underlay(0),
-                Fabrics.underlay(1),
-                4500,
-                Duration.ofSeconds(seconds),
-                false,
-                children);
-    }
+  @Test
+  void edgeSwitchesFromTcpToMainDaemon() {
+    assertThat(ports(20, port -> port == TcpFallbackPlanRewriter.PORT))
+        .containsExactly(worker.port(), TcpFallbackPlanRewriter.PORT);
+    assertThat(ports(20, port -> port != worker.port()))
+        .containsExactly(TcpFallbackPlanRewriter.PORT, 500);
+  }
 
-    private static Connection connection(Plan plan, int peer) {
-        return Objects.requireNonNull(
-                Objects.requireNonNull(plan.peers().get(subject(peer))).connection());
-    }
+  @Test
+  void keepsNewTunnelUntilConnectorCanInstallRoutes() {
+    var firstDeleted = IntStream.range(0, 30).filter(this::isDeletedAsStale).findFirst();
 
-    private static Plan plan(int node, boolean workers) {
-        var shapes =
-                IntStream.rangeClosed(1, OTHER_CONNECTOR)
-                        .mapToObj(
-                                number -> new NodeShape(number, "site" + number, Attachment.NATED))
-                        .toList();
-        var records = Fabrics.withConnector(OTHER_CONNECTOR, Fabrics.of(shapes, Map.of()));
-        return Fabrics.plan(node, Fabrics.view(workers ? Fabrics.withWorkers(records) : records));
+    assertThat(firstDeleted).hasValue((int) StaleSaDetector.WORKER_ROUTE_DELAY.toSeconds());
+  }
+
+  private boolean isDeletedAsStale(int second) {
+    var connection = connection(edge, 0);
+    var child =
+        new IkeSa.ChildSa(
+            1, connection.localSelectors(), connection.remoteSelectors(), "", "", 0, 5L * second);
+    var sa =
+        new IkeSa(
+            1,
+            connection.name(),
+            connection.remoteId(),
+            IkeSa.State.ESTABLISHED,
+            true,
+            Fabrics.underlay(1),
+            Fabrics.underlay(0),
+            worker.port(),
+            Duration.ofSeconds(second),
+            false,
+            List.of(child));
+    var decision = logic.step(edge, observe(sa), second * 1_000L);
+    decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
+    return decision.actions().stream()
+        .anyMatch(each -> each.cause().contains("the peer appears to have lost it"));
+  }
+
+  /**
+   * Runs for the given number of seconds without any tunnel, and returns the sequence of remote
+   * ports that the edge connects to.
+   */
+  private List<Integer> ports(int seconds, IntPredicate answering) {
+    var ports = new ArrayList<Integer>();
+    for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
+      var decision = logic.step(currentPlan, observe(), now);
+      decision.ikeProbeTargets().stream()
+          .filter(probe -> answering.test(probe.port()))
+          .flatMap(probe -> Stream.of(probe, probe))
+          .forEach(probe -> logic.onIkeProbeReply(probe, now));
+      currentPlan =
+          TcpFallbackPlanRewriter.of(
+              IkeWorkerFallbackPlanRewriter.of(edge, decision.workerBypassed()),
+              decision.udpBlocked());
+      int port = connection(currentPlan, 0).remotePort();
+      if (ports.isEmpty() || ports.getLast() != port) {
+        ports.add(port);
+      }
     }
+    return ports;
+  }
+
+  private Stream<String> devices(IkeSa... established) {
+    return logic.step(connector, observe(established), 0).routes().values().stream()
+        .flatMap(each ->
+            each.resource() instanceof Route route
+                    && route.table() == HostNetworkSettings.PATH_TABLE
+                ? Stream.of(route.device())
+                : Stream.empty());
+  }
+
+  private IkeSaAndRouteSnapshot observe(IkeSa... established) {
+    return new IkeSaAndRouteSnapshot(List.of(established), List.of(), new TreeSet<>())
+        .matchedTo(connector);
+  }
+
+  /** Returns the connector's end of the edge's tunnel, with the given age in seconds. */
+  private IkeSa tunnel(int seconds, boolean withTransit) {
+    var connection = connection(connector, 1);
+    var children =
+        Stream.<TrafficSelectors>of(
+                new TrafficSelectors(connection.localSelectors(), connection.remoteSelectors()),
+                Objects.requireNonNull(connection.transit()))
+            .limit(withTransit ? 2 : 1)
+            .map(each -> new IkeSa.ChildSa(1, each.local(), each.remote(), "", "", 1, 1))
+            .toList();
+    return new IkeSa(
+        1,
+        connection.name(),
+        connection.remoteId(),
+        IkeSa.State.ESTABLISHED,
+        false,
+        Fabrics.underlay(0),
+        Fabrics.underlay(1),
+        4500,
+        Duration.ofSeconds(seconds),
+        false,
+        children);
+  }
+
+  private static Connection connection(Plan plan, int peer) {
+    return Objects.requireNonNull(
+        Objects.requireNonNull(plan.peers().get(subject(peer))).connection());
+  }
+
+  private static Plan plan(int node, boolean workers) {
+    var shapes =
+        IntStream.rangeClosed(1, OTHER_CONNECTOR)
+            .mapToObj(number -> new NodeShape(number, "site" + number, Attachment.NATED))
+            .toList();
+    var records = Fabrics.withConnector(OTHER_CONNECTOR, Fabrics.of(shapes, Map.of()));
+    return Fabrics.plan(node, Fabrics.view(workers ? Fabrics.withWorkers(records) : records));
+  }
 }

@@ -27,101 +27,95 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the plan and the IKE actions after the Fabric has started to require ML-KEM. */
 class PostQuantumRequirementTest {
-    private static final List<DecodedRecord> RECORDS =
-            Fabrics.of(
-                    List.of(
-                            new NodeShape(1, "a", Attachment.NATED),
-                            new NodeShape(2, "b", Attachment.PUBLIC),
-                            new NodeShape(3, "c", Attachment.PUBLIC)),
-                    Map.of("line", List.of(1, 2)));
+  private static final List<DecodedRecord> RECORDS =
+      Fabrics.of(
+          List.of(
+              new NodeShape(1, "a", Attachment.NATED),
+              new NodeShape(2, "b", Attachment.PUBLIC),
+              new NodeShape(3, "c", Attachment.PUBLIC)),
+          Map.of("line", List.of(1, 2)));
 
-    private final Plan before = Fabrics.plan(1, Fabrics.view(RECORDS));
-    private final Plan after = Fabrics.plan(1, Fabrics.view(Fabrics.requiringPostQuantum(RECORDS)));
-    private final PathSelector selector = new PathSelector(new ProbeReplyLog());
+  private final Plan before = Fabrics.plan(1, Fabrics.view(RECORDS));
+  private final Plan after = Fabrics.plan(1, Fabrics.view(Fabrics.requiringPostQuantum(RECORDS)));
+  private final PathSelector selector = new PathSelector(new ProbeReplyLog());
 
-    @Test
-    void everyConnectionHasTheRequirementAlsoAfterFallback() {
-        var view =
-                Fabrics.view(
-                        Fabrics.requiringPostQuantum(
-                                Fabrics.withConnector(3, Fabrics.withWorkers(RECORDS))));
-        var edge = Fabrics.plan(1, view);
-        var connectors = Set.of(Fabrics.subject(0), Fabrics.subject(3));
+  @Test
+  void everyConnectionHasTheRequirementAlsoAfterFallback() {
+    var view =
+        Fabrics.view(
+            Fabrics.requiringPostQuantum(Fabrics.withConnector(3, Fabrics.withWorkers(RECORDS))));
+    var edge = Fabrics.plan(1, view);
+    var connectors = Set.of(Fabrics.subject(0), Fabrics.subject(3));
 
-        for (var plan :
-                List.of(
-                        Fabrics.plan(0, view),
-                        edge,
-                        TcpFallbackPlanRewriter.of(edge, connectors),
-                        IkeWorkerFallbackPlanRewriter.of(edge, connectors))) {
-            assertThat(
-                            plan.peers().values().stream()
-                                    .map(PeerPlan::connection)
-                                    .filter(Objects::nonNull))
-                    .hasSizeGreaterThan(2)
-                    .allMatch(Connection::postQuantumOnly);
-        }
+    for (var plan :
+        List.of(
+            Fabrics.plan(0, view),
+            edge,
+            TcpFallbackPlanRewriter.of(edge, connectors),
+            IkeWorkerFallbackPlanRewriter.of(edge, connectors))) {
+      assertThat(plan.peers().values().stream().map(PeerPlan::connection).filter(Objects::nonNull))
+          .hasSizeGreaterThan(2)
+          .allMatch(Connection::postQuantumOnly);
     }
+  }
 
-    @Test
-    void retainsHybridSas() {
-        for (long now = 0; now <= 20_000; now += 1_000) {
-            assertThat(step(true, now)).isEmpty();
-        }
-        assertThat(selector.paths().values())
-                .hasSize(2)
-                .allMatch(path -> path.details().postQuantum());
+  @Test
+  void retainsHybridSas() {
+    for (long now = 0; now <= 20_000; now += 1_000) {
+      assertThat(step(true, now)).isEmpty();
     }
+    assertThat(selector.paths().values()).hasSize(2).allMatch(path -> path.details().postQuantum());
+  }
 
-    @Test
-    void deletesClassicalSasAfterTheSettingCanHaveReachedThePeer() {
-        for (long now = 0; now < 15_000; now += 1_000) {
-            assertThat(step(false, now)).noneMatch(PathAction.Terminate.class::isInstance);
-        }
-        assertThat(selector.paths().values()).noneMatch(path -> path.details().postQuantum());
-        assertThat(step(false, 15_000))
-                .filteredOn(PathAction.Terminate.class::isInstance)
-                .hasSize(2)
-                .allMatch(action -> action.cause().contains("post-quantum"));
+  @Test
+  void deletesClassicalSasAfterTheSettingCanHaveReachedThePeer() {
+    for (long now = 0; now < 15_000; now += 1_000) {
+      assertThat(step(false, now)).noneMatch(PathAction.Terminate.class::isInstance);
     }
+    assertThat(selector.paths().values()).noneMatch(path -> path.details().postQuantum());
+    assertThat(step(false, 15_000))
+        .filteredOn(PathAction.Terminate.class::isInstance)
+        .hasSize(2)
+        .allMatch(action -> action.cause().contains("post-quantum"));
+  }
 
-    private List<PathAction> step(boolean postQuantum, long now) {
-        return selector.step(
-                        after,
-                        new IkeSaAndRouteSnapshot(
-                                        List.of(earlierSa(0, postQuantum, now)),
-                                        List.of(earlierSa(2, postQuantum, now)),
-                                        List.of())
-                                .matchedTo(after),
-                        now)
-                .actions();
-    }
+  private List<PathAction> step(boolean postQuantum, long now) {
+    return selector
+        .step(
+            after,
+            new IkeSaAndRouteSnapshot(
+                    List.of(earlierSa(0, postQuantum, now)),
+                    List.of(earlierSa(2, postQuantum, now)),
+                    List.of())
+                .matchedTo(after),
+            now)
+        .actions();
+  }
 
-    private IkeSa earlierSa(int node, boolean postQuantum, long packets) {
-        var connection =
-                Objects.requireNonNull(
-                        Objects.requireNonNull(before.peers().get(Fabrics.subject(node)))
-                                .connection());
-        var child =
-                new IkeSa.ChildSa(
-                        node + 100,
-                        connection.localSelectors(),
-                        connection.remoteSelectors(),
-                        "c0",
-                        "c1",
-                        packets,
-                        packets);
-        return new IkeSa(
-                node + 1,
-                connection.name(),
-                connection.remoteId(),
-                IkeSa.State.ESTABLISHED,
-                true,
-                IpAddress.parse("192.168.50.2"),
-                connection.remoteAddresses().getFirst(),
-                4500,
-                Duration.ofSeconds(1),
-                postQuantum,
-                List.of(child));
-    }
+  private IkeSa earlierSa(int node, boolean postQuantum, long packets) {
+    var connection =
+        Objects.requireNonNull(
+            Objects.requireNonNull(before.peers().get(Fabrics.subject(node))).connection());
+    var child =
+        new IkeSa.ChildSa(
+            node + 100,
+            connection.localSelectors(),
+            connection.remoteSelectors(),
+            "c0",
+            "c1",
+            packets,
+            packets);
+    return new IkeSa(
+        node + 1,
+        connection.name(),
+        connection.remoteId(),
+        IkeSa.State.ESTABLISHED,
+        true,
+        IpAddress.parse("192.168.50.2"),
+        connection.remoteAddresses().getFirst(),
+        4500,
+        Duration.ofSeconds(1),
+        postQuantum,
+        List.of(child));
+  }
 }

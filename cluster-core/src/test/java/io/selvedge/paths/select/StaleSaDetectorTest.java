@@ -31,174 +31,171 @@ import org.junit.jupiter.api.Test;
  * both have the same symptoms.
  */
 class StaleSaDetectorTest {
-    private static final IkeEndpoint ENDPOINT = new IkeEndpoint(IpAddress.parse("10.99.2.2"), 4500);
+  private static final IkeEndpoint ENDPOINT = new IkeEndpoint(IpAddress.parse("10.99.2.2"), 4500);
 
-    /** The plan of node 1, whose only tunnel is to the connector. */
-    private final Plan plan =
-            Fabrics.plan(
-                    1,
-                    Fabrics.view(
-                            Fabrics.of(
-                                    List.of(new NodeShape(1, "a", Attachment.NATED)), Map.of())));
+  /** The plan of node 1, whose only tunnel is to the connector. */
+  private final Plan plan =
+      Fabrics.plan(
+          1, Fabrics.view(Fabrics.of(List.of(new NodeShape(1, "a", Attachment.NATED)), Map.of())));
 
-    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
-    private long now;
-    private long out;
+  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
+  private long now;
+  private long out;
 
-    @Test
-    void keepsResponsiveTunnel() {
-        for (int second = 0; second < 60; second++) {
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            var decision = second(second);
-            assertThat(decision.actions()).isEmpty();
-            assertThat(decision.ikeProbeTargets()).isEmpty();
-        }
+  @Test
+  void keepsResponsiveTunnel() {
+    for (int second = 0; second < 60; second++) {
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      var decision = second(second);
+      assertThat(decision.actions()).isEmpty();
+      assertThat(decision.ikeProbeTargets()).isEmpty();
     }
+  }
 
-    @Test
-    void doesNotSuspectIdleTunnel() {
-        for (int second = 0; second < 60; second++) {
-            assertThat(step(0).unresponsive()).isEmpty();
-            now += 1_000;
-        }
+  @Test
+  void doesNotSuspectIdleTunnel() {
+    for (int second = 0; second < 60; second++) {
+      assertThat(step(0).unresponsive()).isEmpty();
+      now += 1_000;
     }
+  }
 
-    @Test
-    void keepsUnresponsiveTunnelWhileIkeProbesFail() {
-        for (int second = 0; second < 600; second++) {
-            assertThat(second(0).actions()).isEmpty();
-        }
-        assertThat(step(0).ikeProbeTargets()).containsExactly(ENDPOINT);
-        assertThat(step(0).unresponsive()).containsExactly(Fabrics.fabricAddress(0));
+  @Test
+  void keepsUnresponsiveTunnelWhileIkeProbesFail() {
+    for (int second = 0; second < 600; second++) {
+      assertThat(second(0).actions()).isEmpty();
     }
+    assertThat(step(0).ikeProbeTargets()).containsExactly(ENDPOINT);
+    assertThat(step(0).unresponsive()).containsExactly(Fabrics.fabricAddress(0));
+  }
 
-    @Test
-    void deletesUnresponsiveTunnelWhenIkeProbesSucceed() {
-        for (int second = 0; second < 20; second++) {
-            assertThat(second(0).actions()).isEmpty();
-        }
-        var actions = new ArrayList<PathAction>();
-        for (int second = 0; second < 5; second++) {
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            actions.addAll(second(0).actions());
-        }
-        assertThat(actions)
-                .singleElement()
-                .isInstanceOfSatisfying(
-                        Terminate.class,
-                        deletion -> {
-                            assertThat(deletion.daemon()).isEqualTo(IkeDaemon.RELAY);
-                            assertThat(deletion.saId()).isEqualTo(7);
-                            assertThat(deletion.cause()).contains("unresponsive");
-                        });
+  @Test
+  void deletesUnresponsiveTunnelWhenIkeProbesSucceed() {
+    for (int second = 0; second < 20; second++) {
+      assertThat(second(0).actions()).isEmpty();
     }
+    var actions = new ArrayList<PathAction>();
+    for (int second = 0; second < 5; second++) {
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      actions.addAll(second(0).actions());
+    }
+    assertThat(actions)
+        .singleElement()
+        .isInstanceOfSatisfying(
+            Terminate.class,
+            deletion -> {
+              assertThat(deletion.daemon()).isEqualTo(IkeDaemon.RELAY);
+              assertThat(deletion.saId()).isEqualTo(7);
+              assertThat(deletion.cause()).contains("unresponsive");
+            });
+  }
 
-    @Test
-    void inboundPacketClearsSuspicion() {
-        for (int second = 0; second < 20; second++) {
-            second(0);
-        }
-        logic.onIkeProbeReply(ENDPOINT, 0);
-        second(0);
-        for (int second = 0; second < 20; second++) {
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            assertThat(second(1 + second).actions()).isEmpty();
-        }
+  @Test
+  void inboundPacketClearsSuspicion() {
+    for (int second = 0; second < 20; second++) {
+      second(0);
     }
+    logic.onIkeProbeReply(ENDPOINT, 0);
+    second(0);
+    for (int second = 0; second < 20; second++) {
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      assertThat(second(1 + second).actions()).isEmpty();
+    }
+  }
 
-    @Test
-    void backsOffWhenRecreatedTunnelStaysUnresponsive() {
-        int deletions = 0;
-        for (int second = 0; second < 60; second++) {
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            deletions += second(0).actions().size();
-        }
-        assertThat(deletions).as("after 4, 9, 19 and 39 s").isEqualTo(4);
+  @Test
+  void backsOffWhenRecreatedTunnelStaysUnresponsive() {
+    int deletions = 0;
+    for (int second = 0; second < 60; second++) {
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      deletions += second(0).actions().size();
     }
+    assertThat(deletions).as("after 4, 9, 19 and 39 s").isEqualTo(4);
+  }
 
-    @Test
-    void restartsStuckHandshakeWhenIkeProbesSucceed() {
-        var deletions = new ArrayList<PathAction>();
-        for (int second = 0; second < 13; second++) {
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            now += 1_000;
-            deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
-        }
-        assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
+  @Test
+  void restartsStuckHandshakeWhenIkeProbesSucceed() {
+    var deletions = new ArrayList<PathAction>();
+    for (int second = 0; second < 13; second++) {
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      now += 1_000;
+      deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
     }
+    assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
+  }
 
-    @Test
-    void restartsHandshakeSoonAfterAnOutage() {
-        assertHandshakeOutlastsOutage();
-        var deletions = new ArrayList<PathAction>();
-        for (int second = 0; second < 3; second++) {
-            assertThat(deletions).isEmpty();
-            logic.onIkeProbeReply(ENDPOINT, 0);
-            now += 1_000;
-            deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
-        }
-        assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
+  @Test
+  void restartsHandshakeSoonAfterAnOutage() {
+    assertHandshakeOutlastsOutage();
+    var deletions = new ArrayList<PathAction>();
+    for (int second = 0; second < 3; second++) {
+      assertThat(deletions).isEmpty();
+      logic.onIkeProbeReply(ENDPOINT, 0);
+      now += 1_000;
+      deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
     }
+    assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
+  }
 
-    @Test
-    void keepsPendingHandshakeWhileIkeProbesFail() {
-        assertHandshakeOutlastsOutage();
-    }
+  @Test
+  void keepsPendingHandshakeWhileIkeProbesFail() {
+    assertHandshakeOutlastsOutage();
+  }
 
-    private void assertHandshakeOutlastsOutage() {
-        for (int second = 0; second < 60; second++) {
-            now += 1_000;
-            assertThat(step(tunnel(IkeSa.State.CONNECTING, 0)).actions()).isEmpty();
-        }
+  private void assertHandshakeOutlastsOutage() {
+    for (int second = 0; second < 60; second++) {
+      now += 1_000;
+      assertThat(step(tunnel(IkeSa.State.CONNECTING, 0)).actions()).isEmpty();
     }
+  }
 
-    @Test
-    void suspectsDriftWhenInitiationsKeepFailing() {
-        int driftChecks = 0;
-        for (int second = 0; second < 60; second++) {
-            now += 1_000;
-            var observed = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
-            driftChecks += logic.step(plan, observed, now).driftSuspected() ? 1 : 0;
-        }
-        assertThat(driftChecks).as("about one check every eight seconds").isBetween(6, 8);
+  @Test
+  void suspectsDriftWhenInitiationsKeepFailing() {
+    int driftChecks = 0;
+    for (int second = 0; second < 60; second++) {
+      now += 1_000;
+      var observed = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
+      driftChecks += logic.step(plan, observed, now).driftSuspected() ? 1 : 0;
     }
+    assertThat(driftChecks).as("about one check every eight seconds").isBetween(6, 8);
+  }
 
-    /** Advances the time by one second, in which four packets are sent. */
-    private PathDecision second(long in) {
-        now += 1_000;
-        out += 4;
-        return step(in);
-    }
+  /** Advances the time by one second, in which four packets are sent. */
+  private PathDecision second(long in) {
+    now += 1_000;
+    out += 4;
+    return step(in);
+  }
 
-    private PathDecision step(long in) {
-        return step(tunnel(IkeSa.State.ESTABLISHED, in));
-    }
+  private PathDecision step(long in) {
+    return step(tunnel(IkeSa.State.ESTABLISHED, in));
+  }
 
-    private PathDecision step(IkeSa tunnel) {
-        return logic.step(
-                plan, new IkeSaAndRouteSnapshot(List.of(tunnel), List.of(), new TreeSet<>()), now);
-    }
+  private PathDecision step(IkeSa tunnel) {
+    return logic.step(
+        plan, new IkeSaAndRouteSnapshot(List.of(tunnel), List.of(), new TreeSet<>()), now);
+  }
 
-    private IkeSa tunnel(IkeSa.State state, long in) {
-        var local = connection().localSelectors();
-        var remote = connection().remoteSelectors();
-        var child = new IkeSa.ChildSa(107, local, remote, "c0", "c1", in, out);
-        return new IkeSa(
-                7,
-                connection().name(),
-                "node0",
-                state,
-                true,
-                IpAddress.parse("192.168.50.2"),
-                ENDPOINT.address(),
-                ENDPOINT.port(),
-                Duration.ofSeconds(1),
-                false,
-                state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
-    }
+  private IkeSa tunnel(IkeSa.State state, long in) {
+    var local = connection().localSelectors();
+    var remote = connection().remoteSelectors();
+    var child = new IkeSa.ChildSa(107, local, remote, "c0", "c1", in, out);
+    return new IkeSa(
+        7,
+        connection().name(),
+        "node0",
+        state,
+        true,
+        IpAddress.parse("192.168.50.2"),
+        ENDPOINT.address(),
+        ENDPOINT.port(),
+        Duration.ofSeconds(1),
+        false,
+        state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
+  }
 
-    private Connection connection() {
-        var peer = Objects.requireNonNull(plan.peers().get(Fabrics.subject(0)));
-        return Objects.requireNonNull(peer.connection());
-    }
+  private Connection connection() {
+    var peer = Objects.requireNonNull(plan.peers().get(Fabrics.subject(0)));
+    return Objects.requireNonNull(peer.connection());
+  }
 }

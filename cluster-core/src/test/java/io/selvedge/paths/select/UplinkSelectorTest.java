@@ -16,92 +16,92 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class UplinkSelectorTest {
-    private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.168.1.2"), null);
-    private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
-    private static final IkeEndpoint REACHABLE =
-            new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
-    private static final IkeEndpoint UNREACHABLE =
-            new IkeEndpoint(IpAddress.parse("203.0.113.2"), 4500);
+  private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.168.1.2"), null);
+  private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
+  private static final IkeEndpoint REACHABLE =
+      new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
+  private static final IkeEndpoint UNREACHABLE =
+      new IkeEndpoint(IpAddress.parse("203.0.113.2"), 4500);
 
-    private final UplinkSelector selector = new UplinkSelector(null);
-    private final Random random = new Random(1);
-    private final Map<Uplink, Double> loss = new HashMap<>(Map.of(WIFI, 0.0, LTE, 0.0));
-    private List<Candidate> candidates =
-            List.of(
-                    new Candidate(WIFI, ProbePolicy.ALWAYS, List.of(UNREACHABLE, REACHABLE)),
-                    new Candidate(LTE, ProbePolicy.METERED, List.of(UNREACHABLE, REACHABLE)));
-    private int meteredProbes;
+  private final UplinkSelector selector = new UplinkSelector(null);
+  private final Random random = new Random(1);
+  private final Map<Uplink, Double> loss = new HashMap<>(Map.of(WIFI, 0.0, LTE, 0.0));
+  private List<Candidate> candidates =
+      List.of(
+          new Candidate(WIFI, ProbePolicy.ALWAYS, List.of(UNREACHABLE, REACHABLE)),
+          new Candidate(LTE, ProbePolicy.METERED, List.of(UNREACHABLE, REACHABLE)));
+  private int meteredProbes;
 
-    private void round() {
-        selector.next(candidates, loss.getOrDefault(selector.chosen(), 0.0) == 1)
-                .forEach((uplink, endpoints) -> {
-                    meteredProbes += uplink.equals(LTE) ? endpoints.size() : 0;
-                    endpoints.stream()
-                            .filter(endpoint ->
-                                    endpoint.equals(REACHABLE)
-                                            && random.nextDouble()
-                                                    >= loss.getOrDefault(uplink, 0.0))
-                            .forEach(endpoint -> selector.answered(uplink, endpoint));
-                });
+  private void round() {
+    selector
+        .next(candidates, loss.getOrDefault(selector.chosen(), 0.0) == 1)
+        .forEach((uplink, endpoints) -> {
+          meteredProbes += uplink.equals(LTE) ? endpoints.size() : 0;
+          endpoints.stream()
+              .filter(endpoint ->
+                  endpoint.equals(REACHABLE)
+                      && random.nextDouble() >= loss.getOrDefault(uplink, 0.0))
+              .forEach(endpoint -> selector.answered(uplink, endpoint));
+        });
+  }
+
+  /**
+   * Runs rounds until the uplink is selected and returns their number, or {@code most + 1} if the
+   * uplink is never selected.
+   */
+  private int roundsUntil(Uplink uplink, int most) {
+    int rounds = 0;
+    while (!uplink.equals(selector.chosen()) && rounds++ < most) {
+      round();
     }
+    return rounds;
+  }
 
-    /**
-     * Runs rounds until the uplink is selected and returns their number, or {@code most + 1} if the
-     * uplink is never selected.
-     */
-    private int roundsUntil(Uplink uplink, int most) {
-        int rounds = 0;
-        while (!uplink.equals(selector.chosen()) && rounds++ < most) {
-            round();
-        }
-        return rounds;
+  @Test
+  void sendsNoProbesOnMeteredUplinkWhilePreferredWorks() {
+    loss.put(WIFI, 0.01);
+    assertThat(roundsUntil(LTE, 600)).isGreaterThan(600);
+    assertThat(meteredProbes).isZero();
+  }
+
+  @Test
+  void failsOverWithinFourRoundsAndBacksOffFailback() {
+    round();
+    for (int failbackRounds :
+        List.of(UplinkSelector.FAILBACK_ROUNDS, 2 * UplinkSelector.FAILBACK_ROUNDS)) {
+      loss.put(WIFI, 1.0);
+      assertThat(roundsUntil(LTE, 60)).isLessThanOrEqualTo(4);
+      loss.put(WIFI, 0.0);
+      assertThat(roundsUntil(WIFI, 600)).isBetween(failbackRounds, failbackRounds + 1);
     }
+  }
 
-    @Test
-    void sendsNoProbesOnMeteredUplinkWhilePreferredWorks() {
-        loss.put(WIFI, 0.01);
-        assertThat(roundsUntil(LTE, 600)).isGreaterThan(600);
-        assertThat(meteredProbes).isZero();
-    }
+  @Test
+  void leavesLossyUplinkAndDoesNotFailBack() {
+    round();
+    loss.put(WIFI, 0.35);
+    assertThat(roundsUntil(LTE, 60)).isLessThan(20);
+    assertThat(roundsUntil(WIFI, 300)).isGreaterThan(300);
+  }
 
-    @Test
-    void failsOverWithinFourRoundsAndBacksOffFailback() {
-        round();
-        for (int failbackRounds :
-                List.of(UplinkSelector.FAILBACK_ROUNDS, 2 * UplinkSelector.FAILBACK_ROUNDS)) {
-            loss.put(WIFI, 1.0);
-            assertThat(roundsUntil(LTE, 60)).isLessThanOrEqualTo(4);
-            loss.put(WIFI, 0.0);
-            assertThat(roundsUntil(WIFI, 600)).isBetween(failbackRounds, failbackRounds + 1);
-        }
-    }
+  @Test
+  void keepsUplinkAndRarelyProbesMeteredWhenAllFail() {
+    round();
+    loss.replaceAll((_, _) -> 1.0);
+    assertThat(roundsUntil(LTE, 600)).isGreaterThan(600);
+    assertThat(meteredProbes).isBetween(1, 600 * 2);
 
-    @Test
-    void leavesLossyUplinkAndDoesNotFailBack() {
-        round();
-        loss.put(WIFI, 0.35);
-        assertThat(roundsUntil(LTE, 60)).isLessThan(20);
-        assertThat(roundsUntil(WIFI, 300)).isGreaterThan(300);
-    }
+    loss.put(LTE, 0.0);
+    assertThat(roundsUntil(LTE, 600)).isLessThanOrEqualTo(61);
+  }
 
-    @Test
-    void keepsUplinkAndRarelyProbesMeteredWhenAllFail() {
-        round();
-        loss.replaceAll((_, _) -> 1.0);
-        assertThat(roundsUntil(LTE, 600)).isGreaterThan(600);
-        assertThat(meteredProbes).isBetween(1, 600 * 2);
-
-        loss.put(LTE, 0.0);
-        assertThat(roundsUntil(LTE, 600)).isLessThanOrEqualTo(61);
-    }
-
-    @Test
-    void leavesRemovedUplinkImmediately() {
-        round();
-        candidates = candidates.subList(1, 2);
-        assertThat(roundsUntil(LTE, 60)).isOne();
-        candidates = List.of();
-        round();
-        assertThat(selector.chosen()).isNull();
-    }
+  @Test
+  void leavesRemovedUplinkImmediately() {
+    round();
+    candidates = candidates.subList(1, 2);
+    assertThat(roundsUntil(LTE, 60)).isOne();
+    candidates = List.of();
+    round();
+    assertThat(selector.chosen()).isNull();
+  }
 }

@@ -24,64 +24,63 @@ import java.util.stream.Stream;
 
 /** Builds the pods and policies of the example tests. Each pod has at most the label "app". */
 final class PolicyExamples {
-    static final PodSelector ALL_PODS = new PodSelector(LabelSelector.ALL, LabelSelector.ALL);
+  static final PodSelector ALL_PODS = new PodSelector(LabelSelector.ALL, LabelSelector.ALL);
 
-    private PolicyExamples() {}
+  private PolicyExamples() {}
 
-    static PodIdentity pod(String namespace, String app, String address, int httpPort) {
-        return new PodIdentity(
-                namespace,
-                app,
-                "uid-1",
-                new TreeMap<>(Map.of("app", app)),
-                List.of(new PodIdentity.NamedPort("http", TransportProtocol.TCP, httpPort)),
-                List.of(IpAddress.parse(address)));
-    }
+  static PodIdentity pod(String namespace, String app, String address, int httpPort) {
+    return new PodIdentity(
+        namespace,
+        app,
+        "uid-1",
+        new TreeMap<>(Map.of("app", app)),
+        List.of(new PodIdentity.NamedPort("http", TransportProtocol.TCP, httpPort)),
+        List.of(IpAddress.parse(address)));
+  }
 
-    static SortedMap<String, PodIdentity> byId(PodIdentity... pods) {
-        var byId = new TreeMap<String, PodIdentity>();
-        Stream.of(pods).forEach(pod -> byId.put(pod.id(), pod));
-        return byId;
-    }
+  static SortedMap<String, PodIdentity> byId(PodIdentity... pods) {
+    var byId = new TreeMap<String, PodIdentity>();
+    Stream.of(pods).forEach(pod -> byId.put(pod.id(), pod));
+    return byId;
+  }
 
-    static Peer app(String namespace, String app) {
-        return new Peer.PodSelectorPeer(
-                PodSelector.inNamespace(namespace, LabelSelector.of(Map.of("app", app))));
-    }
+  static Peer app(String namespace, String app) {
+    return new Peer.PodSelectorPeer(
+        PodSelector.inNamespace(namespace, LabelSelector.of(Map.of("app", app))));
+  }
 
-    static Peer network(String cidr, String... except) {
-        return new Peer.CidrPeer(
-                Cidr.parse(cidr), new TreeSet<>(Stream.of(except).map(Cidr::parse).toList()));
-    }
+  static Peer network(String cidr, String... except) {
+    return new Peer.CidrPeer(
+        Cidr.parse(cidr), new TreeSet<>(Stream.of(except).map(Cidr::parse).toList()));
+  }
 
-    static Rule rule(Action action, Peer... peers) {
-        return new Rule("", action, List.of(peers), List.of());
-    }
+  static Rule rule(Action action, Peer... peers) {
+    return new Rule("", action, List.of(peers), List.of());
+  }
 
-    static Rule allowPort(Port port) {
-        return new Rule("", Action.ACCEPT, List.of(), List.of(port));
-    }
+  static Rule allowPort(Port port) {
+    return new Rule("", Action.ACCEPT, List.of(), List.of(port));
+  }
 
-    /** Returns a NetworkPolicy for all pods of a namespace. */
-    static NetworkPolicy policy(String namespace, String name, Direction direction, Rule... rules) {
-        return new NetworkPolicy(
-                Tier.NAMESPACE,
-                namespace,
-                name,
-                0,
-                PodSelector.inNamespace(namespace, LabelSelector.ALL),
-                new TreeMap<>(Map.of(direction, List.of(rules))));
-    }
+  /** Returns a NetworkPolicy for all pods of a namespace. */
+  static NetworkPolicy policy(String namespace, String name, Direction direction, Rule... rules) {
+    return new NetworkPolicy(
+        Tier.NAMESPACE,
+        namespace,
+        name,
+        0,
+        PodSelector.inNamespace(namespace, LabelSelector.ALL),
+        new TreeMap<>(Map.of(direction, List.of(rules))));
+  }
 
-    /** Returns a ClusterNetworkPolicy for all pods. */
-    static NetworkPolicy clusterPolicy(
-            Tier tier, int priority, Direction direction, Rule... rules) {
-        return new NetworkPolicy(
-                tier,
-                "",
-                tier + "-" + (1000 - priority),
-                priority,
-                ALL_PODS,
-                new TreeMap<>(Map.of(direction, List.of(rules))));
-    }
+  /** Returns a ClusterNetworkPolicy for all pods. */
+  static NetworkPolicy clusterPolicy(Tier tier, int priority, Direction direction, Rule... rules) {
+    return new NetworkPolicy(
+        tier,
+        "",
+        tier + "-" + (1000 - priority),
+        priority,
+        ALL_PODS,
+        new TreeMap<>(Map.of(direction, List.of(rules))));
+  }
 }

@@ -22,113 +22,99 @@ import org.junit.jupiter.api.Test;
  * Tests the selection of fallback servers and clients, with the nodes of {@link ServiceFixture}.
  */
 class DnsFallbackPlanTest {
-    private static final List<IpAddress> DNS = List.of(IpAddress.parse("169.254.25.10"));
+  private static final List<IpAddress> DNS = List.of(IpAddress.parse("169.254.25.10"));
 
-    private final ServiceFixture fabric = new ServiceFixture();
+  private final ServiceFixture fabric = new ServiceFixture();
 
-    @Test
-    void trustsOnlyConnectorsByDefault() {
-        assertThat(plan(1, Mode.CONNECTOR).redirects())
-                .containsExactly(new Redirect(DNS.getFirst(), gateway(0), gateway(1)));
-        assertThat(plan(1, Mode.CONNECTOR).listeners()).isEmpty();
-        assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
-        assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
+  @Test
+  void trustsOnlyConnectorsByDefault() {
+    assertThat(plan(1, Mode.CONNECTOR).redirects())
+        .containsExactly(new Redirect(DNS.getFirst(), gateway(0), gateway(1)));
+    assertThat(plan(1, Mode.CONNECTOR).listeners()).isEmpty();
+    assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
+    assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
 
-        fabric.link(0, DampedPeerState.State.DOWN, 0);
+    fabric.link(0, DampedPeerState.State.DOWN, 0);
 
-        assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
-        assertThat(plan(1, Mode.CONNECTOR).addresses()).isEqualTo(DNS);
-    }
+    assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
+    assertThat(plan(1, Mode.CONNECTOR).addresses()).isEqualTo(DNS);
+  }
 
-    @Test
-    void prefersReachableCommunityPeerOfSameSiteOnRequest() {
-        assertThat(plan(1, Mode.SITE).redirects())
-                .extracting(Redirect::server)
-                .containsExactly(gateway(2));
-        assertThat(plan(1, Mode.SITE).listeners()).containsExactly(gateway(1));
+  @Test
+  void prefersReachableCommunityPeerOfSameSiteOnRequest() {
+    assertThat(plan(1, Mode.SITE).redirects())
+        .extracting(Redirect::server)
+        .containsExactly(gateway(2));
+    assertThat(plan(1, Mode.SITE).listeners()).containsExactly(gateway(1));
 
-        fabric.link(2, DampedPeerState.State.DOWN, 0);
+    fabric.link(2, DampedPeerState.State.DOWN, 0);
 
-        assertThat(plan(1, Mode.SITE).redirects())
-                .extracting(Redirect::server)
-                .containsExactly(gateway(0));
-    }
+    assertThat(plan(1, Mode.SITE).redirects())
+        .extracting(Redirect::server)
+        .containsExactly(gateway(0));
+  }
 
-    @Test
-    void usesNoAddressThatCalicoMayGiveToPod() {
-        fabric.settings(
-                new CloudNetwork(
-                        CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
-                FabricDns.DEFAULT);
+  @Test
+  void usesNoAddressThatCalicoMayGiveToPod() {
+    fabric.settings(
+        new CloudNetwork(
+            CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+        FabricDns.DEFAULT);
 
-        assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
-        assertThat(plan(0, Mode.CONNECTOR).listeners()).isEmpty();
-    }
+    assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
+    assertThat(plan(0, Mode.CONNECTOR).listeners()).isEmpty();
+  }
 
-    @Test
-    void listensOnConnectorWithFlannel() {
-        fabric.settings(
-                new CloudNetwork(
-                        CloudNetwork.Cni.FLANNEL,
-                        new TreeSet<>(),
-                        new TreeMap<>(),
-                        new TreeMap<>()),
-                FabricDns.DEFAULT);
+  @Test
+  void listensOnConnectorWithFlannel() {
+    fabric.settings(
+        new CloudNetwork(
+            CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+        FabricDns.DEFAULT);
 
-        assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
-    }
+    assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
+  }
 
-    @Test
-    void redirectsAddressOfKubeDns() {
-        var path = PodDnsAddresses.of(facts(1), DNS);
+  @Test
+  void redirectsAddressOfKubeDns() {
+    var path = PodDnsAddresses.of(facts(1), DNS);
 
-        assertThat(DnsFallbackPlan.of(facts(1), Mode.CONNECTOR, path).redirects())
-                .extracting(Redirect::address)
-                .containsExactly(DNS.getFirst(), IpAddress.parse("10.96.0.10"));
-    }
+    assertThat(DnsFallbackPlan.of(facts(1), Mode.CONNECTOR, path).redirects())
+        .extracting(Redirect::address)
+        .containsExactly(DNS.getFirst(), IpAddress.parse("10.96.0.10"));
+  }
 
-    @Test
-    void redirectsNothingIfDisabled() {
-        assertThat(plan(1, Mode.DROP))
-                .isEqualTo(new DnsFallbackPlan("cni0", DNS, List.of(), List.of()));
-        assertThat(plan(0, Mode.OFF)).isEqualTo(DnsFallbackPlan.NONE);
-    }
+  @Test
+  void redirectsNothingIfDisabled() {
+    assertThat(plan(1, Mode.DROP))
+        .isEqualTo(new DnsFallbackPlan("cni0", DNS, List.of(), List.of()));
+    assertThat(plan(0, Mode.OFF)).isEqualTo(DnsFallbackPlan.NONE);
+  }
 
-    @Test
-    void admitsOnlyNodesThatMayUseThisServer() {
-        assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("10.244.3.7")))
-                .isEqualTo(TestRecords.grant(3).fabricAddress());
-        assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("192.0.2.1"))).isNull();
-        assertThat(ServiceFixture.NODES)
-                .filteredOn(node -> DnsFallbackPlan.clientNode(facts(1), gateway(node)) != null)
-                .containsExactly(2);
-    }
+  @Test
+  void admitsOnlyNodesThatMayUseThisServer() {
+    assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("10.244.3.7")))
+        .isEqualTo(TestRecords.grant(3).fabricAddress());
+    assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("192.0.2.1"))).isNull();
+    assertThat(ServiceFixture.NODES)
+        .filteredOn(node -> DnsFallbackPlan.clientNode(facts(1), gateway(node)) != null)
+        .containsExactly(2);
+  }
 
-    private DnsFallbackPlan plan(int node, Mode mode) {
-        return DnsFallbackPlan.of(
-                facts(node), mode, new PodDnsAddresses(List.of(), DNS, List.of()));
-    }
+  private DnsFallbackPlan plan(int node, Mode mode) {
+    return DnsFallbackPlan.of(facts(node), mode, new PodDnsAddresses(List.of(), DNS, List.of()));
+  }
 
-    private ServiceDnsSnapshot facts(int node) {
-        var host =
-                new HostNetworkSettings(
-                        "ipsec0",
-                        "ipsec1",
-                        "selvedge0",
-                        "cni0",
-                        7946,
-                        7948,
-                        2551,
-                        0,
-                        true,
-                        false,
-                        DNS);
-        var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
-        return new ServiceDnsSnapshot(
-                fabric.services, fabric.view, plan, fabric.links, TrustedExports.NONE);
-    }
+  private ServiceDnsSnapshot facts(int node) {
+    var host =
+        new HostNetworkSettings(
+            "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, DNS);
+    var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
+    return new ServiceDnsSnapshot(
+        fabric.services, fabric.view, plan, fabric.links, TrustedExports.NONE);
+  }
 
-    private static IpAddress gateway(int node) {
-        return TestRecords.grant(node).podCidrs().getFirst().gateway();
-    }
+  private static IpAddress gateway(int node) {
+    return TestRecords.grant(node).podCidrs().getFirst().gateway();
+  }
 }

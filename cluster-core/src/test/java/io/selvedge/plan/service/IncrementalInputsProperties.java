@@ -22,67 +22,65 @@ import net.jqwik.api.constraints.IntRange;
 
 /** Tests that the inputs of Services and policies follow changed, removed and revoked nodes. */
 class IncrementalInputsProperties {
-    private static final int NODES = 5;
-    private static final int CHANGES = 40;
-    private static final List<DecodedRecord> RECORDS =
-            Fabrics.of(
-                    IntStream.range(1, NODES)
-                            .mapToObj(node -> new NodeShape(node, "plant", Attachment.PUBLIC))
-                            .toList(),
-                    Map.of("line-0", List.of(1, 2, 3), "line-1", List.of(3, 4)),
-                    Map.of());
+  private static final int NODES = 5;
+  private static final int CHANGES = 40;
+  private static final List<DecodedRecord> RECORDS =
+      Fabrics.of(
+          IntStream.range(1, NODES)
+              .mapToObj(node -> new NodeShape(node, "plant", Attachment.PUBLIC))
+              .toList(),
+          Map.of("line-0", List.of(1, 2, 3), "line-1", List.of(3, 4)),
+          Map.of());
 
-    @Property(tries = 100)
-    void routesToEndpointsEqualThoseComputedFromScratch(
-            @ForAll long seed, @ForAll @IntRange(max = NODES - 1) int self) {
-        var changes = new RandomRecordChanges(RECORDS, NODES, seed);
-        var planner = new IncrementalPlanner(Fabrics.subject(self), Fabrics.DEFAULTS);
-        var view = Fabrics.view(RECORDS);
-        var before = EndpointReachabilityView.of(view, planner.next(view), Map.of(), null);
-        for (int i = 0; i < CHANGES; i++) {
-            view = view.update(changes.change());
-            var plan = planner.next(view);
-            var now = EndpointReachabilityView.of(view, plan, Map.of(), before);
-            if (now != null && before != null) {
-                var fresh =
-                        Objects.requireNonNull(
-                                EndpointReachabilityView.of(view, plan, Map.of(), null));
-                var changed = now.changedNodesSince(before, view.rewrittenSince(before.view()));
-                for (int node = 0; node < NODES; node++) {
-                    assertThat(routeTo(node, now)).isEqualTo(routeTo(node, fresh));
-                    if (changed != null && isLost(node, before, now)) {
-                        assertThat(changed).contains(Fabrics.subject(node));
-                    }
-                }
-            }
-            before = now;
+  @Property(tries = 100)
+  void routesToEndpointsEqualThoseComputedFromScratch(
+      @ForAll long seed, @ForAll @IntRange(max = NODES - 1) int self) {
+    var changes = new RandomRecordChanges(RECORDS, NODES, seed);
+    var planner = new IncrementalPlanner(Fabrics.subject(self), Fabrics.DEFAULTS);
+    var view = Fabrics.view(RECORDS);
+    var before = EndpointReachabilityView.of(view, planner.next(view), Map.of(), null);
+    for (int i = 0; i < CHANGES; i++) {
+      view = view.update(changes.change());
+      var plan = planner.next(view);
+      var now = EndpointReachabilityView.of(view, plan, Map.of(), before);
+      if (now != null && before != null) {
+        var fresh = Objects.requireNonNull(EndpointReachabilityView.of(view, plan, Map.of(), null));
+        var changed = now.changedNodesSince(before, view.rewrittenSince(before.view()));
+        for (int node = 0; node < NODES; node++) {
+          assertThat(routeTo(node, now)).isEqualTo(routeTo(node, fresh));
+          if (changed != null && isLost(node, before, now)) {
+            assertThat(changed).contains(Fabrics.subject(node));
+          }
         }
+      }
+      before = now;
     }
+  }
 
-    private static boolean isLost(
-            int node, EndpointReachabilityView before, EndpointReachabilityView now) {
-        return Fabrics.subject(node).equals(before.view().podCidrOwner(Fabrics.pods(node)))
-                && routeTo(node, before).reach() == EndpointReachabilityView.Reachability.TUNNEL
-                && routeTo(node, now).reach() != EndpointReachabilityView.Reachability.TUNNEL;
-    }
+  private static boolean isLost(
+      int node, EndpointReachabilityView before, EndpointReachabilityView now) {
+    return Fabrics.subject(node).equals(before.view().podCidrOwner(Fabrics.pods(node)))
+        && routeTo(node, before).reach() == EndpointReachabilityView.Reachability.TUNNEL
+        && routeTo(node, now).reach() != EndpointReachabilityView.Reachability.TUNNEL;
+  }
 
-    private static EndpointReachabilityView.Route routeTo(
-            int node, EndpointReachabilityView locality) {
-        return locality.route(Fabrics.subject(node), Fabrics.pods(node).address(5));
-    }
+  private static EndpointReachabilityView.Route routeTo(
+      int node, EndpointReachabilityView locality) {
+    return locality.route(Fabrics.subject(node), Fabrics.pods(node).address(5));
+  }
 
-    @Property(tries = 50)
-    void nodesOfPoliciesEqualThoseComputedFromScratch(@ForAll long seed) {
-        Subject self = Fabrics.subject(1);
-        var changes = new RandomRecordChanges(RECORDS, NODES, seed);
-        var view = Fabrics.view(RECORDS);
-        var nodes = PolicyInputs.nodes(self, view, null, Map.of());
-        for (int i = 0; i < CHANGES; i++) {
-            var earlier = view;
-            view = view.update(changes.change());
-            nodes = PolicyInputs.nodes(self, view, earlier, nodes);
-            assertThat(nodes).isEqualTo(PolicyInputs.nodes(self, view, null, Map.of()));
-            assertThat(nodes.keySet()).isEqualTo(view.grants().keySet());
-        }
+  @Property(tries = 50)
+  void nodesOfPoliciesEqualThoseComputedFromScratch(@ForAll long seed) {
+    Subject self = Fabrics.subject(1);
+    var changes = new RandomRecordChanges(RECORDS, NODES, seed);
+    var view = Fabrics.view(RECORDS);
+    var nodes = PolicyInputs.nodes(self, view, null, Map.of());
+    for (int i = 0; i < CHANGES; i++) {
+      var earlier = view;
+      view = view.update(changes.change());
+      nodes = PolicyInputs.nodes(self, view, earlier, nodes);
+      assertThat(nodes).isEqualTo(PolicyInputs.nodes(self, view, null, Map.of()));
+      assertThat(nodes.keySet()).isEqualTo(view.grants().keySet());
     }
+  }
 }

@@ -40,199 +40,189 @@ import java.util.TreeSet;
  * region, and node 18 only its Community. Node 3 is at the same site, but outside the Community.
  */
 public final class ServiceFixture {
-    static final String TILL = "shop/till";
-    static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
+  static final String TILL = "shop/till";
+  static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
-    static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    true,
-                    false,
-                    List.of(IpAddress.parse("192.0.2.53")));
+  static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0",
+          "ipsec1",
+          "selvedge0",
+          "cni0",
+          7946,
+          7948,
+          2551,
+          0,
+          true,
+          false,
+          List.of(IpAddress.parse("192.0.2.53")));
 
-    final Map<Subject, DampedPeerState> links = new HashMap<>();
-    TrustedServices services = TrustedServices.NONE;
-    View view;
-    private long sequence;
+  final Map<Subject, DampedPeerState> links = new HashMap<>();
+  TrustedServices services = TrustedServices.NONE;
+  View view;
+  private long sequence;
 
-    public ServiceFixture() {
-        this(TestRecords.settings("beijing"), CloudToEdgeAccess.PODS_ONLY);
+  public ServiceFixture() {
+    this(TestRecords.settings("beijing"), CloudToEdgeAccess.PODS_ONLY);
+  }
+
+  /** Creates the fixture with other settings, and with the given cloud access for node 1. */
+  ServiceFixture(Payload.FabricSettings settings, CloudToEdgeAccess access) {
+    var records =
+        new ArrayList<>(
+            List.of(
+                TestRecords.trusted(FIRST),
+                TestRecords.writtenBy(
+                    FIRST, new Subject("beijing", "settings"), FABRIC, settings)));
+    for (int number : NODES) {
+      var grant = grant(number, number == 1 ? access : CloudToEdgeAccess.PODS_ONLY);
+      records.add(TestRecords.granted(FIRST, number, grant));
     }
+    view = View.of(records, TestRecords.ROOT);
+    community(1, 2, 16, 17, 18);
+  }
 
-    /** Creates the fixture with other settings, and with the given cloud access for node 1. */
-    ServiceFixture(Payload.FabricSettings settings, CloudToEdgeAccess access) {
-        var records =
-                new ArrayList<>(
-                        List.of(
-                                TestRecords.trusted(FIRST),
-                                TestRecords.writtenBy(
-                                        FIRST,
-                                        new Subject("beijing", "settings"),
-                                        FABRIC,
-                                        settings)));
-        for (int number : NODES) {
-            var grant = grant(number, number == 1 ? access : CloudToEdgeAccess.PODS_ONLY);
-            records.add(TestRecords.granted(FIRST, number, grant));
-        }
-        view = View.of(records, TestRecords.ROOT);
-        community(1, 2, 16, 17, 18);
-    }
+  private static Payload.NodeGrant grant(int number, CloudToEdgeAccess access) {
+    var plain = TestRecords.grant(number);
+    return new Payload.NodeGrant(
+        plain.name(),
+        plain.roles(),
+        plain.site(),
+        number >= 1 && number <= 16 ? "a" : "z" + number,
+        number >= 1 && number <= 17 ? "north" : "south",
+        plain.fabricAddress(),
+        plain.podCidrs(),
+        plain.publicAddresses(),
+        plain.communities(),
+        plain.backbone(),
+        plain.recordKey(),
+        plain.ikeKey(),
+        access,
+        plain.publicPort());
+  }
 
-    private static Payload.NodeGrant grant(int number, CloudToEdgeAccess access) {
-        var plain = TestRecords.grant(number);
-        return new Payload.NodeGrant(
-                plain.name(),
-                plain.roles(),
-                plain.site(),
-                number >= 1 && number <= 16 ? "a" : "z" + number,
-                number >= 1 && number <= 17 ? "north" : "south",
-                plain.fabricAddress(),
-                plain.podCidrs(),
-                plain.publicAddresses(),
-                plain.communities(),
-                plain.backbone(),
-                plain.recordKey(),
-                plain.ikeKey(),
-                access,
-                plain.publicPort());
-    }
+  /** Replaces the DNS settings of the fabric. */
+  public void dns(FabricDns dns) {
+    settings(CloudNetwork.NONE, dns);
+  }
 
-    /** Replaces the DNS settings of the fabric. */
-    public void dns(FabricDns dns) {
-        settings(CloudNetwork.NONE, dns);
-    }
+  void settings(CloudNetwork cloud, FabricDns dns) {
+    var old = TestRecords.settings("beijing");
+    var settings =
+        new Payload.FabricSettings(
+            old.cluster(),
+            old.clusterCidrs(),
+            old.serviceCidrs(),
+            old.fabricCidr(),
+            old.connectors(),
+            old.mtu(),
+            cloud,
+            old.ports(),
+            dns,
+            false);
+    var stored = new ArrayList<>(view.stored(FABRIC));
+    stored.removeIf(record -> record.payload().type().equals(settings.type()));
+    stored.add(TestRecords.writtenBy(FIRST, new Subject("beijing", "settings"), FABRIC, settings));
+    view = view.update(Map.of(FABRIC, stored));
+  }
 
-    void settings(CloudNetwork cloud, FabricDns dns) {
-        var old = TestRecords.settings("beijing");
-        var settings =
-                new Payload.FabricSettings(
-                        old.cluster(),
-                        old.clusterCidrs(),
-                        old.serviceCidrs(),
-                        old.fabricCidr(),
-                        old.connectors(),
-                        old.mtu(),
-                        cloud,
-                        old.ports(),
-                        dns,
-                        false);
-        var stored = new ArrayList<>(view.stored(FABRIC));
-        stored.removeIf(record -> record.payload().type().equals(settings.type()));
-        stored.add(
-                TestRecords.writtenBy(FIRST, new Subject("beijing", "settings"), FABRIC, settings));
-        view = view.update(Map.of(FABRIC, stored));
-    }
+  void community(Integer... members) {
+    var scope = new Scope.OfCommunity("line");
+    view =
+        view.update(
+            Map.of(
+                scope,
+                List.of(
+                    TestRecords.writtenBy(
+                        FIRST, new Subject("beijing", "line"), scope, TestRecords.line(members)))));
+  }
 
-    void community(Integer... members) {
-        var scope = new Scope.OfCommunity("line");
-        view =
-                view.update(
-                        Map.of(
-                                scope,
-                                List.of(
-                                        TestRecords.writtenBy(
-                                                FIRST,
-                                                new Subject("beijing", "line"),
-                                                scope,
-                                                TestRecords.line(members)))));
-    }
+  /** Publishes a record of a node about itself, replacing any earlier record of the same type. */
+  void publish(int number, Payload payload) {
+    var scope = TestRecords.scope(number);
+    var stored = new ArrayList<>(view.stored(scope));
+    stored.removeIf(record -> record.payload().type().equals(payload.type()));
+    stored.add(TestRecords.writtenBy(TestRecords.key(number), node(number), scope, payload));
+    view = view.update(Map.of(scope, stored));
+  }
 
-    /** Publishes a record of a node about itself, replacing any earlier record of the same type. */
-    void publish(int number, Payload payload) {
-        var scope = TestRecords.scope(number);
-        var stored = new ArrayList<>(view.stored(scope));
-        stored.removeIf(record -> record.payload().type().equals(payload.type()));
-        stored.add(TestRecords.writtenBy(TestRecords.key(number), node(number), scope, payload));
-        view = view.update(Map.of(scope, stored));
-    }
+  public void claims(int number, LocalServicePods.Entry... entries) {
+    publish(number, new LocalServicePods(new TreeSet<>(List.of(entries)), false));
+  }
 
-    public void claims(int number, LocalServicePods.Entry... entries) {
-        publish(number, new LocalServicePods(new TreeSet<>(List.of(entries)), false));
-    }
+  public static LocalServicePods.Entry entry(
+      String pod, String address, LocalServicePods.ReportedState claim) {
+    return new LocalServicePods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
+  }
 
-    public static LocalServicePods.Entry entry(
-            String pod, String address, LocalServicePods.ReportedState claim) {
-        return new LocalServicePods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
-    }
+  public void link(int number, DampedPeerState.State state, int distance) {
+    links.put(node(number), new DampedPeerState(state, distance, 0));
+  }
 
-    public void link(int number, DampedPeerState.State state, int distance) {
-        links.put(node(number), new DampedPeerState(state, distance, 0));
-    }
+  /** Returns the pod {@code till-N} on node N. */
+  public static Pod pod(int number) {
+    return pod(number, ServiceSpec.PodAttributes.DEFAULT);
+  }
 
-    /** Returns the pod {@code till-N} on node N. */
-    public static Pod pod(int number) {
-        return pod(number, ServiceSpec.PodAttributes.DEFAULT);
-    }
+  public static Pod pod(int number, ServiceSpec.PodAttributes attributes) {
+    return new Pod(
+        node(number),
+        "till-" + number,
+        IpAddress.parse("10.244.%d.7".formatted(number)),
+        attributes);
+  }
 
-    public static Pod pod(int number, ServiceSpec.PodAttributes attributes) {
-        return new Pod(
-                node(number),
-                "till-" + number,
-                IpAddress.parse("10.244.%d.7".formatted(number)),
-                attributes);
-    }
+  public static ServiceSpec till(Pod... pods) {
+    return service("till", 5, List.of(), false, List.of(pods));
+  }
 
-    public static ServiceSpec till(Pod... pods) {
-        return service("till", 5, List.of(), false, List.of(pods));
-    }
+  public static ServiceSpec service(
+      String name,
+      int address,
+      List<ServiceSpec.TopologyLevel> nearness,
+      boolean local,
+      Collection<Pod> pods) {
+    return new ServiceSpec(
+        "shop",
+        name,
+        List.of(IpAddress.parse("10.96.0." + address)),
+        new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 30_000 + address))),
+        0,
+        nearness.isEmpty()
+            ? ServiceSpec.TrafficDistribution.EVEN
+            : ServiceSpec.TrafficDistribution.NEAREST,
+        new TreeSet<>(pods),
+        new ServiceSpec.Options(
+            new TreeMap<>(Map.of("app", name)),
+            nearness,
+            local,
+            local,
+            false,
+            "",
+            false,
+            false,
+            ServiceExposure.NONE,
+            null));
+  }
 
-    public static ServiceSpec service(
-            String name,
-            int address,
-            List<ServiceSpec.TopologyLevel> nearness,
-            boolean local,
-            Collection<Pod> pods) {
-        return new ServiceSpec(
-                "shop",
-                name,
-                List.of(IpAddress.parse("10.96.0." + address)),
-                new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 30_000 + address))),
-                0,
-                nearness.isEmpty()
-                        ? ServiceSpec.TrafficDistribution.EVEN
-                        : ServiceSpec.TrafficDistribution.NEAREST,
-                new TreeSet<>(pods),
-                new ServiceSpec.Options(
-                        new TreeMap<>(Map.of("app", name)),
-                        nearness,
-                        local,
-                        local,
-                        false,
-                        "",
-                        false,
-                        false,
-                        ServiceExposure.NONE,
-                        null));
-    }
+  public void putService(ServiceSpec service) {
+    services =
+        services.toBuilder().put(service.id(), service, new RecordVersion(1, ++sequence)).build();
+  }
 
-    public void putService(ServiceSpec service) {
-        services =
-                services.toBuilder()
-                        .put(service.id(), service, new RecordVersion(1, ++sequence))
-                        .build();
-    }
+  public ServiceDnsSnapshot facts() {
+    return new ServiceDnsSnapshot(
+        services, view, Planner.plan(node(1), view, DEFAULTS), links, TrustedExports.NONE);
+  }
 
-    public ServiceDnsSnapshot facts() {
-        return new ServiceDnsSnapshot(
-                services, view, Planner.plan(node(1), view, DEFAULTS), links, TrustedExports.NONE);
-    }
+  EndpointReachabilityView locality() {
+    return Objects.requireNonNull(
+        EndpointReachabilityView.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+  }
 
-    EndpointReachabilityView locality() {
-        return Objects.requireNonNull(
-                EndpointReachabilityView.of(
-                        view, Planner.plan(node(1), view, DEFAULTS), links, null));
-    }
-
-    ServicePlanner planner(ServiceSpec service) {
-        putService(service);
-        return Objects.requireNonNull(
-                new ServiceFrontendPlanner(services, locality()).planner(service.id()));
-    }
+  ServicePlanner planner(ServiceSpec service) {
+    putService(service);
+    return Objects.requireNonNull(
+        new ServiceFrontendPlanner(services, locality()).planner(service.id()));
+  }
 }

@@ -25,74 +25,73 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class CommunitySimulation {
-    private static final int MEMBERS = 100;
-    private static final int CHANGES = 8;
-    private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(10);
-    private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
+  private static final int MEMBERS = 100;
+  private static final int CHANGES = 8;
+  private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
 
-    private final GossipNetwork network = new GossipNetwork(7, _ -> true);
-    private final List<GossipNetwork.Node> edges = new ArrayList<>();
+  private final GossipNetwork network = new GossipNetwork(7, _ -> true);
+  private final List<GossipNetwork.Node> edges = new ArrayList<>();
 
-    @Test
-    void propagatesChangesInSecondsWithLowIdleTraffic() {
-        build();
-        for (var edge : edges) {
-            edge.publish(record(edge, 1));
-        }
-        network.run(Duration.ofSeconds(20));
-        assertThat(network.converged()).isTrue();
-
-        network.setLoss(0.05);
-        for (int change = 0; change < CHANGES; change++) {
-            var record = record(edges.get(change), 2);
-            edges.get(change).publish(record);
-            network.run(PROPAGATION_TIMEOUT);
-            assertThat(network.nodes)
-                    .as("change %d", change)
-                    .allMatch(
-                            node -> node.gossip.records().records(record.slot()).contains(record));
-        }
-        network.sent.clear();
-        int seconds = 10;
-        network.run(Duration.ofSeconds(seconds));
-        long bytes =
-                network.sent.stream()
-                        .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
-                        .sum();
-        assertThat(bytes / seconds / network.nodes.size()).isLessThan(1_000);
+  @Test
+  void propagatesChangesInSecondsWithLowIdleTraffic() {
+    build();
+    for (var edge : edges) {
+      edge.publish(record(edge, 1));
     }
+    network.run(Duration.ofSeconds(20));
+    assertThat(network.converged()).isTrue();
 
-    private void build() {
-        var scopes = new ArrayList<Scope>();
-        scopes.add(new Scope.Fabric());
-        for (int i = 0; i < MEMBERS; i++) {
-            scopes.add(new Scope.OfNode(TestGossip.peer(i)));
-        }
-        var cloudNodes =
-                List.of(network.add(ScopeSubscriptions.ALL), network.add(ScopeSubscriptions.ALL));
-        for (int i = 0; i < MEMBERS; i++) {
-            var edge = network.add(ScopeSubscriptions.of(scopes));
-            edge.site = "s" + i % 10;
-            edges.add(edge);
-        }
-        for (var node : network.nodes) {
-            network.nodes.stream()
-                    .filter(other -> other != node)
-                    .forEach(each -> network.connect(node, each));
-        }
-        assertThat(cloudNodes).allMatch(cloudNode -> cloudNode.reachable.size() == MEMBERS + 1);
-        network.nodes.forEach(GossipNetwork.Node::updateNeighbours);
+    network.setLoss(0.05);
+    for (int change = 0; change < CHANGES; change++) {
+      var record = record(edges.get(change), 2);
+      edges.get(change).publish(record);
+      network.run(PROPAGATION_TIMEOUT);
+      assertThat(network.nodes)
+          .as("change %d", change)
+          .allMatch(node -> node.gossip.records().records(record.slot()).contains(record));
     }
+    network.sent.clear();
+    int seconds = 10;
+    network.run(Duration.ofSeconds(seconds));
+    long bytes =
+        network.sent.stream()
+            .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
+            .sum();
+    assertThat(bytes / seconds / network.nodes.size()).isLessThan(1_000);
+  }
 
-    private SignedRecord record(GossipNetwork.Node node, int version) {
-        var header =
-                new RecordHeader(
-                        RecordType.ENDPOINT,
-                        node.id,
-                        node.signer.key(),
-                        new Scope.OfNode(TestGossip.peer(edges.indexOf(node))),
-                        new RecordVersion(0, version));
-        var body = RecordCodec.body(header, Bytes.of(new byte[60]));
-        return new SignedRecord(header, body, UNSIGNED);
+  private void build() {
+    var scopes = new ArrayList<Scope>();
+    scopes.add(new Scope.Fabric());
+    for (int i = 0; i < MEMBERS; i++) {
+      scopes.add(new Scope.OfNode(TestGossip.peer(i)));
     }
+    var cloudNodes =
+        List.of(network.add(ScopeSubscriptions.ALL), network.add(ScopeSubscriptions.ALL));
+    for (int i = 0; i < MEMBERS; i++) {
+      var edge = network.add(ScopeSubscriptions.of(scopes));
+      edge.site = "s" + i % 10;
+      edges.add(edge);
+    }
+    for (var node : network.nodes) {
+      network.nodes.stream()
+          .filter(other -> other != node)
+          .forEach(each -> network.connect(node, each));
+    }
+    assertThat(cloudNodes).allMatch(cloudNode -> cloudNode.reachable.size() == MEMBERS + 1);
+    network.nodes.forEach(GossipNetwork.Node::updateNeighbours);
+  }
+
+  private SignedRecord record(GossipNetwork.Node node, int version) {
+    var header =
+        new RecordHeader(
+            RecordType.ENDPOINT,
+            node.id,
+            node.signer.key(),
+            new Scope.OfNode(TestGossip.peer(edges.indexOf(node))),
+            new RecordVersion(0, version));
+    var body = RecordCodec.body(header, Bytes.of(new byte[60]));
+    return new SignedRecord(header, body, UNSIGNED);
+  }
 }

@@ -37,232 +37,232 @@ import java.util.function.Predicate;
  * the receiver's subscriptions.
  */
 final class GossipNetwork {
-    private static final Duration TICK = GossipSettings.DEFAULT.tick();
+  private static final Duration TICK = GossipSettings.DEFAULT.tick();
 
-    final List<Node> nodes = new ArrayList<>();
-    final List<GossipMessage> sent = new ArrayList<>();
-    final List<Gossip.InputRejected> rejected = new ArrayList<>();
+  final List<Node> nodes = new ArrayList<>();
+  final List<GossipMessage> sent = new ArrayList<>();
+  final List<Gossip.InputRejected> rejected = new ArrayList<>();
 
-    private final Predicate<SignedRecord> verifier;
-    private final Random random;
-    private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparing(Event::at).thenComparingLong(Event::number));
-    private Instant now = Instant.EPOCH;
-    private long number;
-    private boolean faulty;
-    private double loss;
-    private boolean partitioned;
+  private final Predicate<SignedRecord> verifier;
+  private final Random random;
+  private final PriorityQueue<Event> events =
+      new PriorityQueue<>(Comparator.comparing(Event::at).thenComparingLong(Event::number));
+  private Instant now = Instant.EPOCH;
+  private long number;
+  private boolean faulty;
+  private double loss;
+  private boolean partitioned;
 
-    GossipNetwork(long seed, Predicate<SignedRecord> verifier) {
-        this.verifier = verifier;
-        random = new Random(seed);
+  GossipNetwork(long seed, Predicate<SignedRecord> verifier) {
+    this.verifier = verifier;
+    random = new Random(seed);
+  }
+
+  /** A simulated node and the set of nodes that it can reach. */
+  final class Node {
+    final Subject id;
+    final RecordSigner signer;
+    final Gossip gossip;
+    final TreeSet<Subject> reachable = new TreeSet<>();
+    final List<SignedRecord> stored = new ArrayList<>();
+    final List<SignedRecord> dropped = new ArrayList<>();
+    final List<Gossip.OwnVersionConflict> ahead = new ArrayList<>();
+    private final Map<Bytes, SignedRecord> disk = new HashMap<>();
+    ScopeSubscriptions subscriptions = ScopeSubscriptions.NONE;
+    String site = "plant-a";
+
+    Node(int index) {
+      id = new Subject("beijing", "n" + index);
+      signer = TestKeys.signer(index);
+      gossip =
+          new Gossip(
+              Set.of(signer.key()),
+              new IndexedRecordSet(disk::get),
+              verifier,
+              GossipSettings.DEFAULT);
+      on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
     }
 
-    /** A simulated node and the set of nodes that it can reach. */
-    final class Node {
-        final Subject id;
-        final RecordSigner signer;
-        final Gossip gossip;
-        final TreeSet<Subject> reachable = new TreeSet<>();
-        final List<SignedRecord> stored = new ArrayList<>();
-        final List<SignedRecord> dropped = new ArrayList<>();
-        final List<Gossip.OwnVersionConflict> ahead = new ArrayList<>();
-        private final Map<Bytes, SignedRecord> disk = new HashMap<>();
-        ScopeSubscriptions subscriptions = ScopeSubscriptions.NONE;
-        String site = "plant-a";
+    void publish(SignedRecord record) {
+      on(new Gossip.RecordsPublished(List.of(record)));
+    }
 
-        Node(int index) {
-            id = new Subject("beijing", "n" + index);
-            signer = TestKeys.signer(index);
-            gossip =
-                    new Gossip(
-                            Set.of(signer.key()),
-                            new IndexedRecordSet(disk::get),
-                            verifier,
-                            GossipSettings.DEFAULT);
-            on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
+    void subscribe(ScopeSubscriptions updated) {
+      subscriptions = updated;
+      on(new Gossip.SubscriptionsChanged(updated));
+    }
+
+    /** Notifies the gossip protocol of the node's current neighbours. */
+    void updateNeighbours() {
+      var live = new TreeMap<Subject, Gossip.NeighbourInfo>();
+      for (var node : nodes) {
+        if (reachable.contains(node.id)) {
+
+          live.put(node.id, new Gossip.NeighbourInfo(node.site, node.rateClass()));
         }
+      }
+      on(new Gossip.NeighboursChanged(site, rateClass(), live));
+    }
 
-        void publish(SignedRecord record) {
-            on(new Gossip.RecordsPublished(List.of(record)));
+    private GossipRateLimitTier rateClass() {
+      return subscriptions.all() ? GossipRateLimitTier.AUTHORITY : GossipRateLimitTier.EDGE;
+    }
+
+    void on(Gossip.Input input) {
+      for (var effect : gossip.on(input, now, random)) {
+        switch (effect) {
+          case Gossip.Send(var to, var message) -> send(this, to, message);
+          case Gossip.RecordsStored(var records) -> store(records);
+          case Gossip.RecordsDropped(var records) -> dropped.addAll(records);
+          case Gossip.CorruptionDetected _ -> {}
+          case Gossip.InputRejected rejection -> rejected.add(rejection);
+          case Gossip.OwnVersionConflict self -> ahead.add(self);
         }
-
-        void subscribe(ScopeSubscriptions updated) {
-            subscriptions = updated;
-            on(new Gossip.SubscriptionsChanged(updated));
-        }
-
-        /** Notifies the gossip protocol of the node's current neighbours. */
-        void updateNeighbours() {
-            var live = new TreeMap<Subject, Gossip.NeighbourInfo>();
-            for (var node : nodes) {
-                if (reachable.contains(node.id)) {
-
-                    live.put(node.id, new Gossip.NeighbourInfo(node.site, node.rateClass()));
-                }
-            }
-            on(new Gossip.NeighboursChanged(site, rateClass(), live));
-        }
-
-        private GossipRateLimitTier rateClass() {
-            return subscriptions.all() ? GossipRateLimitTier.AUTHORITY : GossipRateLimitTier.EDGE;
-        }
-
-        void on(Gossip.Input input) {
-            for (var effect : gossip.on(input, now, random)) {
-                switch (effect) {
-                    case Gossip.Send(var to, var message) -> send(this, to, message);
-                    case Gossip.RecordsStored(var records) -> store(records);
-                    case Gossip.RecordsDropped(var records) -> dropped.addAll(records);
-                    case Gossip.CorruptionDetected _ -> {}
-                    case Gossip.InputRejected rejection -> rejected.add(rejection);
-                    case Gossip.OwnVersionConflict self -> ahead.add(self);
-                }
-            }
-        }
-
-        /** Makes the record unreadable on disk, without the node noticing yet. */
-        void corrupt(SignedRecord record) {
-            disk.remove(record.hash());
-        }
-
-        private void store(List<SignedRecord> records) {
-            stored.addAll(records);
-            records.forEach(record -> disk.put(record.hash(), record));
-            gossip.records().evictBodies();
-        }
-
-        boolean subscribesTo(Scope scope) {
-            return subscriptions.covers(scope);
-        }
+      }
     }
 
-    private record Event(Instant at, long number, Runnable action) {}
-
-    Node addWithoutTicks(ScopeSubscriptions subscriptions) {
-        var node = new Node(nodes.size());
-        nodes.add(node);
-        node.subscribe(subscriptions);
-        return node;
+    /** Makes the record unreadable on disk, without the node noticing yet. */
+    void corrupt(SignedRecord record) {
+      disk.remove(record.hash());
     }
 
-    Node add(ScopeSubscriptions subscriptions) {
-        var node = addWithoutTicks(subscriptions);
-        schedule(Duration.ofMillis(random.nextLong(TICK.toMillis())), () -> tick(node));
-        return node;
+    private void store(List<SignedRecord> records) {
+      stored.addAll(records);
+      records.forEach(record -> disk.put(record.hash(), record));
+      gossip.records().evictBodies();
     }
 
-    void link(Node a, Node b) {
-        connect(a, b);
-        a.updateNeighbours();
-        b.updateNeighbours();
+    boolean subscribesTo(Scope scope) {
+      return subscriptions.covers(scope);
     }
+  }
 
-    /** Connects two nodes like {@link #link}, but does not notify them yet. */
-    void connect(Node a, Node b) {
-        a.reachable.add(b.id);
-        b.reachable.add(a.id);
-    }
+  private record Event(Instant at, long number, Runnable action) {}
 
-    void unlink(Node a, Node b) {
-        a.reachable.remove(b.id);
-        b.reachable.remove(a.id);
-        a.updateNeighbours();
-        b.updateNeighbours();
-    }
+  Node addWithoutTicks(ScopeSubscriptions subscriptions) {
+    var node = new Node(nodes.size());
+    nodes.add(node);
+    node.subscribe(subscriptions);
+    return node;
+  }
 
-    /** Sets whether all datagrams are dropped. */
-    void partitioned(boolean on) {
-        partitioned = on;
-    }
+  Node add(ScopeSubscriptions subscriptions) {
+    var node = addWithoutTicks(subscriptions);
+    schedule(Duration.ofMillis(random.nextLong(TICK.toMillis())), () -> tick(node));
+    return node;
+  }
 
-    /** Sets the fraction of datagrams that are dropped, in addition to any other faults. */
-    void setLoss(double fraction) {
-        loss = fraction;
-    }
+  void link(Node a, Node b) {
+    connect(a, b);
+    a.updateNeighbours();
+    b.updateNeighbours();
+  }
 
-    void faulty(boolean on) {
-        faulty = on;
-    }
+  /** Connects two nodes like {@link #link}, but does not notify them yet. */
+  void connect(Node a, Node b) {
+    a.reachable.add(b.id);
+    b.reachable.add(a.id);
+  }
 
-    void run(Duration time) {
-        var end = now.plus(time);
-        while (!events.isEmpty() && !events.peek().at().isAfter(end)) {
-            var event = events.remove();
-            now = event.at();
-            event.action().run();
-        }
-        now = end;
-    }
+  void unlink(Node a, Node b) {
+    a.reachable.remove(b.id);
+    b.reachable.remove(a.id);
+    a.updateNeighbours();
+    b.updateNeighbours();
+  }
 
-    /** Returns whether each scope has the same records on all nodes that subscribe to it. */
-    boolean converged() {
-        var scopes = new TreeSet<Scope>();
-        nodes.forEach(node -> scopes.addAll(node.gossip.records().scopes()));
-        return scopes.stream()
-                .allMatch(scope ->
-                        nodes.stream()
-                                        .filter(node -> node.subscribesTo(scope))
-                                        .map(node -> node.gossip.records().records(scope))
-                                        .distinct()
-                                        .count()
-                                <= 1);
-    }
+  /** Sets whether all datagrams are dropped. */
+  void partitioned(boolean on) {
+    partitioned = on;
+  }
 
-    private void tick(Node node) {
-        node.on(new Gossip.Tick());
-        schedule(TICK, () -> tick(node));
-    }
+  /** Sets the fraction of datagrams that are dropped, in addition to any other faults. */
+  void setLoss(double fraction) {
+    loss = fraction;
+  }
 
-    private void send(Node from, Subject to, GossipMessage message) {
-        var receiver = nodes.stream().filter(node -> node.id.equals(to)).findFirst().orElseThrow();
-        sent.add(message);
-        var bytes = GossipCodec.encode(message);
-        assertThat(GossipCodec.size(message)).isEqualTo(bytes.size());
-        checkInvariants(receiver, message, bytes);
-        int copies = faulty ? random.nextInt(10) < 3 ? 0 : 1 + random.nextInt(5) / 4 : 1;
-        copies = random.nextDouble() < loss ? 0 : copies;
-        for (int i = 0; i < copies && !partitioned; i++) {
-            long delay = faulty ? random.nextLong(3_000) : 5;
-            schedule(Duration.ofMillis(delay), () -> deliver(from, receiver, bytes));
-        }
-    }
+  void faulty(boolean on) {
+    faulty = on;
+  }
 
-    private void deliver(Node from, Node to, Bytes bytes) {
-        if (to.reachable.contains(from.id)) {
-            try {
-                to.on(new Gossip.MessageReceived(from.id, GossipCodec.decode(bytes)));
-            } catch (MalformedRecordException impossible) {
-                throw new AssertionError(impossible);
-            }
-        }
+  void run(Duration time) {
+    var end = now.plus(time);
+    while (!events.isEmpty() && !events.peek().at().isAfter(end)) {
+      var event = events.remove();
+      now = event.at();
+      event.action().run();
     }
+    now = end;
+  }
 
-    private static void checkInvariants(Node receiver, GossipMessage message, Bytes bytes) {
-        int size = bytes.size() + SignedDatagram.OVERHEAD;
-        if (message instanceof GossipMessage.Push(var pushed)) {
-            assertThat(size <= MessageSplitter.TARGET_SIZE || pushed.size() == 1)
-                    .as("%d bytes", size)
-                    .isTrue();
-            pushed.forEach(record -> assertThat(receiver.subscribesTo(scope(record))).isTrue());
-        } else {
-            assertThat(size).isLessThanOrEqualTo(MessageSplitter.TARGET_SIZE);
-        }
-    }
+  /** Returns whether each scope has the same records on all nodes that subscribe to it. */
+  boolean converged() {
+    var scopes = new TreeSet<Scope>();
+    nodes.forEach(node -> scopes.addAll(node.gossip.records().scopes()));
+    return scopes.stream()
+        .allMatch(scope ->
+            nodes.stream()
+                    .filter(node -> node.subscribesTo(scope))
+                    .map(node -> node.gossip.records().records(scope))
+                    .distinct()
+                    .count()
+                <= 1);
+  }
 
-    private static Scope scope(Bytes record) {
-        try {
-            return SignedRecord.parse(record).scope();
-        } catch (MalformedRecordException impossible) {
-            throw new AssertionError(impossible);
-        }
-    }
+  private void tick(Node node) {
+    node.on(new Gossip.Tick());
+    schedule(TICK, () -> tick(node));
+  }
 
-    private void schedule(Duration after, Runnable action) {
-        events.add(new Event(now.plus(after), number++, action));
+  private void send(Node from, Subject to, GossipMessage message) {
+    var receiver = nodes.stream().filter(node -> node.id.equals(to)).findFirst().orElseThrow();
+    sent.add(message);
+    var bytes = GossipCodec.encode(message);
+    assertThat(GossipCodec.size(message)).isEqualTo(bytes.size());
+    checkInvariants(receiver, message, bytes);
+    int copies = faulty ? random.nextInt(10) < 3 ? 0 : 1 + random.nextInt(5) / 4 : 1;
+    copies = random.nextDouble() < loss ? 0 : copies;
+    for (int i = 0; i < copies && !partitioned; i++) {
+      long delay = faulty ? random.nextLong(3_000) : 5;
+      schedule(Duration.ofMillis(delay), () -> deliver(from, receiver, bytes));
     }
+  }
 
-    static Collection<SignedRecord> all(Node node) {
-        return node.gossip.records().records();
+  private void deliver(Node from, Node to, Bytes bytes) {
+    if (to.reachable.contains(from.id)) {
+      try {
+        to.on(new Gossip.MessageReceived(from.id, GossipCodec.decode(bytes)));
+      } catch (MalformedRecordException impossible) {
+        throw new AssertionError(impossible);
+      }
     }
+  }
+
+  private static void checkInvariants(Node receiver, GossipMessage message, Bytes bytes) {
+    int size = bytes.size() + SignedDatagram.OVERHEAD;
+    if (message instanceof GossipMessage.Push(var pushed)) {
+      assertThat(size <= MessageSplitter.TARGET_SIZE || pushed.size() == 1)
+          .as("%d bytes", size)
+          .isTrue();
+      pushed.forEach(record -> assertThat(receiver.subscribesTo(scope(record))).isTrue());
+    } else {
+      assertThat(size).isLessThanOrEqualTo(MessageSplitter.TARGET_SIZE);
+    }
+  }
+
+  private static Scope scope(Bytes record) {
+    try {
+      return SignedRecord.parse(record).scope();
+    } catch (MalformedRecordException impossible) {
+      throw new AssertionError(impossible);
+    }
+  }
+
+  private void schedule(Duration after, Runnable action) {
+    events.add(new Event(now.plus(after), number++, action));
+  }
+
+  static Collection<SignedRecord> all(Node node) {
+    return node.gossip.records().records();
+  }
 }

@@ -25,98 +25,98 @@ import net.jqwik.api.Property;
  * Simulates gossip on a faulty network, and checks that all nodes converge after the faults stop.
  */
 class GossipSimulation {
-    private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final List<Scope> SCOPES =
-            List.of(
-                    new Scope.Fabric(),
-                    new Scope.Site("a"),
-                    new Scope.Site("b"),
-                    new Scope.OfCommunity("c"),
-                    new Scope.OfNode(new Subject("beijing", "n1")));
+  private static final List<Scope> SCOPES =
+      List.of(
+          new Scope.Fabric(),
+          new Scope.Site("a"),
+          new Scope.Site("b"),
+          new Scope.OfCommunity("c"),
+          new Scope.OfNode(new Subject("beijing", "n1")));
 
-    private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
+  private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
 
-    @Property(tries = 100)
-    void nodesConvergeAfterFaultsStop(@ForAll long seed) {
-        var random = new Random(seed);
-        var network = new GossipNetwork(seed, _ -> true);
-        var connector = network.add(ScopeSubscriptions.ALL);
-        int size = 3 + random.nextInt(10);
-        while (network.nodes.size() < size) {
-            network.add(subscriptions(random)).site = "s" + random.nextInt(3);
-        }
-        network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
-        network.faulty(true);
-        for (int second = 0; second < 20; second++) {
-            disturb(network, random, second);
-            network.run(Duration.ofSeconds(1));
-        }
-
-        network.faulty(false);
-        network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
-
-        var waited = Duration.ZERO;
-        while (!network.converged() && waited.compareTo(CONVERGENCE_TIMEOUT) < 0) {
-            network.run(Duration.ofSeconds(1));
-            waited = waited.plusSeconds(1);
-        }
-        assertThat(network.converged()).as("seed %d, %d nodes", seed, size).isTrue();
-        for (var node : network.nodes) {
-            assertThat(node.gossip.records().scopes()).allMatch(node::subscribesTo);
-            var replayed = new IndexedRecordSet(node.stored);
-            assertThat(GossipNetwork.all(node)).allMatch(replayed.records()::contains);
-        }
+  @Property(tries = 100)
+  void nodesConvergeAfterFaultsStop(@ForAll long seed) {
+    var random = new Random(seed);
+    var network = new GossipNetwork(seed, _ -> true);
+    var connector = network.add(ScopeSubscriptions.ALL);
+    int size = 3 + random.nextInt(10);
+    while (network.nodes.size() < size) {
+      network.add(subscriptions(random)).site = "s" + random.nextInt(3);
+    }
+    network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
+    network.faulty(true);
+    for (int second = 0; second < 20; second++) {
+      disturb(network, random, second);
+      network.run(Duration.ofSeconds(1));
     }
 
-    /**
-     * Publishes random records, sometimes with an equivocation, and connects or disconnects a
-     * random pair of nodes.
-     */
-    private static void disturb(GossipNetwork network, Random random, int version) {
-        for (int i = 0; i < 3; i++) {
-            var node = any(network, random);
-            var scopes = node.subscriptions.all() ? SCOPES : node.subscriptions.scopes();
-            var scope = List.copyOf(scopes).get(random.nextInt(scopes.size()));
-            int size = random.nextInt(10) == 0 ? 3_000 : random.nextInt(200);
-            node.publish(record(node, scope, random.nextInt(3), version, size, random));
-            if (random.nextInt(8) == 0) {
-                node.publish(record(node, scope, random.nextInt(3), version, size, random));
-            }
-        }
-        var a = any(network, random);
-        var b = any(network, random);
-        if (a != b && random.nextBoolean()) {
-            network.link(a, b);
-        } else if (a != b) {
-            network.unlink(a, b);
-        }
-    }
+    network.faulty(false);
+    network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
 
-    private static SignedRecord record(
-            GossipNetwork.Node node, Scope scope, int slot, int version, int size, Random random) {
-        byte[] payload = new byte[size];
-        random.nextBytes(payload);
-        var header =
-                new RecordHeader(
-                        new RecordType(1 + random.nextInt(7)),
-                        new Subject("beijing", "s" + slot),
-                        node.signer.key(),
-                        scope,
-                        new RecordVersion(0, version));
-        return new SignedRecord(header, RecordCodec.body(header, Bytes.of(payload)), UNSIGNED);
+    var waited = Duration.ZERO;
+    while (!network.converged() && waited.compareTo(CONVERGENCE_TIMEOUT) < 0) {
+      network.run(Duration.ofSeconds(1));
+      waited = waited.plusSeconds(1);
     }
+    assertThat(network.converged()).as("seed %d, %d nodes", seed, size).isTrue();
+    for (var node : network.nodes) {
+      assertThat(node.gossip.records().scopes()).allMatch(node::subscribesTo);
+      var replayed = new IndexedRecordSet(node.stored);
+      assertThat(GossipNetwork.all(node)).allMatch(replayed.records()::contains);
+    }
+  }
 
-    private static ScopeSubscriptions subscriptions(Random random) {
-        if (random.nextInt(4) == 0) {
-            return ScopeSubscriptions.ALL;
-        }
-        var scopes = new TreeSet<Scope>(SCOPES.subList(0, 1));
-        SCOPES.stream().filter(_ -> random.nextBoolean()).forEach(scopes::add);
-        return ScopeSubscriptions.of(scopes);
+  /**
+   * Publishes random records, sometimes with an equivocation, and connects or disconnects a random
+   * pair of nodes.
+   */
+  private static void disturb(GossipNetwork network, Random random, int version) {
+    for (int i = 0; i < 3; i++) {
+      var node = any(network, random);
+      var scopes = node.subscriptions.all() ? SCOPES : node.subscriptions.scopes();
+      var scope = List.copyOf(scopes).get(random.nextInt(scopes.size()));
+      int size = random.nextInt(10) == 0 ? 3_000 : random.nextInt(200);
+      node.publish(record(node, scope, random.nextInt(3), version, size, random));
+      if (random.nextInt(8) == 0) {
+        node.publish(record(node, scope, random.nextInt(3), version, size, random));
+      }
     }
+    var a = any(network, random);
+    var b = any(network, random);
+    if (a != b && random.nextBoolean()) {
+      network.link(a, b);
+    } else if (a != b) {
+      network.unlink(a, b);
+    }
+  }
 
-    private static GossipNetwork.Node any(GossipNetwork network, Random random) {
-        return network.nodes.get(random.nextInt(network.nodes.size()));
+  private static SignedRecord record(
+      GossipNetwork.Node node, Scope scope, int slot, int version, int size, Random random) {
+    byte[] payload = new byte[size];
+    random.nextBytes(payload);
+    var header =
+        new RecordHeader(
+            new RecordType(1 + random.nextInt(7)),
+            new Subject("beijing", "s" + slot),
+            node.signer.key(),
+            scope,
+            new RecordVersion(0, version));
+    return new SignedRecord(header, RecordCodec.body(header, Bytes.of(payload)), UNSIGNED);
+  }
+
+  private static ScopeSubscriptions subscriptions(Random random) {
+    if (random.nextInt(4) == 0) {
+      return ScopeSubscriptions.ALL;
     }
+    var scopes = new TreeSet<Scope>(SCOPES.subList(0, 1));
+    SCOPES.stream().filter(_ -> random.nextBoolean()).forEach(scopes::add);
+    return ScopeSubscriptions.of(scopes);
+  }
+
+  private static GossipNetwork.Node any(GossipNetwork network, Random random) {
+    return network.nodes.get(random.nextInt(network.nodes.size()));
+  }
 }

@@ -32,389 +32,373 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class GossipTest {
-    private static final Scope FABRIC = new Scope.Fabric();
-    private static final Scope SITE = new Scope.Site("plant-a");
-    private static final Duration UNTIL_QUIET = Duration.ofMillis(200);
+  private static final Scope FABRIC = new Scope.Fabric();
+  private static final Scope SITE = new Scope.Site("plant-a");
+  private static final Duration UNTIL_QUIET = Duration.ofMillis(200);
 
-    private static final Subject PEER = new Subject("beijing", "peer");
-    private static final GossipMessage ANNOUNCE_ALL =
-            new GossipMessage.ReplicatedScopeList(
-                    true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY);
+  private static final Subject PEER = new Subject("beijing", "peer");
+  private static final GossipMessage ANNOUNCE_ALL =
+      new GossipMessage.ReplicatedScopeList(true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY);
 
-    private final GossipNetwork network = new GossipNetwork(1, new RecordVerifier());
+  private final GossipNetwork network = new GossipNetwork(1, new RecordVerifier());
 
-    @Test
-    void propagatesChangeAlongChainWithoutTicks() {
-        var line = new ArrayList<GossipNetwork.Node>();
-        for (int i = 0; i < 8; i++) {
-            line.add(network.addWithoutTicks(ScopeSubscriptions.ALL));
-        }
-        for (int i = 1; i < 8; i++) {
-            network.link(line.get(i - 1), line.get(i));
-        }
-        network.run(UNTIL_QUIET);
+  @Test
+  void propagatesChangeAlongChainWithoutTicks() {
+    var line = new ArrayList<GossipNetwork.Node>();
+    for (int i = 0; i < 8; i++) {
+      line.add(network.addWithoutTicks(ScopeSubscriptions.ALL));
+    }
+    for (int i = 1; i < 8; i++) {
+      network.link(line.get(i - 1), line.get(i));
+    }
+    network.run(UNTIL_QUIET);
 
-        var record = record(line.getFirst(), FABRIC, 1);
-        line.getFirst().publish(record);
-        network.run(UNTIL_QUIET);
+    var record = record(line.getFirst(), FABRIC, 1);
+    line.getFirst().publish(record);
+    network.run(UNTIL_QUIET);
 
-        assertThat(line).allMatch(node -> node.gossip.records().records().contains(record));
+    assertThat(line).allMatch(node -> node.gossip.records().records().contains(record));
+  }
+
+  @Test
+  void convergedNodesSendOnlySummaries() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    for (int i = 1; i < 100; i++) {
+      a.publish(endpoint(a, FABRIC, "n" + i, i));
+    }
+    network.link(a, b);
+    network.run(Duration.ofSeconds(5));
+    assertThat(network.converged()).isTrue();
+
+    network.sent.clear();
+    network.run(Duration.ofSeconds(20));
+
+    assertThat(network.sent)
+        .hasSizeBetween(20, 42)
+        .allMatch(message ->
+            message instanceof GossipMessage.Summary
+                || message instanceof GossipMessage.SummaryMatched);
+    assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
+  }
+
+  @Test
+  void neitherSendsNorStoresUnsubscribedScopes() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    network.link(a, b);
+    a.publish(record(a, SITE, 1));
+    network.run(Duration.ofSeconds(5));
+    assertThat(network.sent).noneMatch(GossipMessage.Push.class::isInstance);
+
+    var pushed = new GossipMessage.Push(List.of(record(a, SITE, 1).bytes()));
+    b.on(new Gossip.MessageReceived(a.id, pushed));
+
+    assertThat(b.gossip.records().size()).isZero();
+    assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_SUBSCRIBED);
+  }
+
+  @Test
+  void fetchesAddedScopesAndDropsRemovedScopesExceptOwn() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    network.link(a, b);
+    var theirs = record(a, SITE, 1);
+    var own = record(b, FABRIC, 1);
+    a.publish(theirs);
+    b.publish(own);
+
+    b.subscribe(ScopeSubscriptions.of(List.of(FABRIC, SITE)));
+    network.run(UNTIL_QUIET);
+    assertThat(b.gossip.records().records()).containsExactlyInAnyOrder(own, theirs);
+
+    b.subscribe(ScopeSubscriptions.NONE);
+    assertThat(b.gossip.records().records()).containsExactly(own);
+    assertThat(b.dropped).containsExactly(theirs);
+  }
+
+  @Test
+  void learnsOwnHighestVersionAfterDiskLoss() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    var previous = record(b, FABRIC, 41);
+    a.publish(previous);
+    b.publish(record(b, FABRIC, 1));
+    network.link(a, b);
+    network.run(Duration.ofSeconds(3));
+
+    assertThat(b.ahead)
+        .containsExactly(new Gossip.OwnVersionConflict(b.signer.key(), previous.version()));
+
+    var above = record(b, FABRIC, 42);
+    b.publish(above);
+    network.run(UNTIL_QUIET);
+    assertThat(a.gossip.records().records()).containsExactly(above);
+    assertThat(b.ahead).hasSize(1);
+  }
+
+  @Test
+  void propagatesEquivocationUntilHigherVersionArrives() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    var c = network.add(ScopeSubscriptions.ALL);
+    var sharedSigner = TestKeys.signer(9);
+    a.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 500));
+    c.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 501));
+    network.link(a, b);
+    network.link(b, c);
+    network.run(Duration.ofSeconds(10));
+
+    for (var node : network.nodes) {
+      assertThat(node.gossip.records().equivocations()).hasSize(1);
+      assertThat(node.gossip.records().decoded()).isEmpty();
     }
 
-    @Test
-    void convergedNodesSendOnlySummaries() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-        for (int i = 1; i < 100; i++) {
-            a.publish(endpoint(a, FABRIC, "n" + i, i));
-        }
-        network.link(a, b);
-        network.run(Duration.ofSeconds(5));
-        assertThat(network.converged()).isTrue();
+    c.publish(endpoint(sharedSigner, FABRIC, "n9", 2, 501));
+    network.run(UNTIL_QUIET);
+    for (var node : network.nodes) {
+      assertThat(node.gossip.records().equivocations()).isEmpty();
+      assertThat(node.gossip.records().decoded()).hasSize(1);
+    }
+  }
 
-        network.sent.clear();
-        network.run(Duration.ofSeconds(20));
+  @Test
+  void rejectsForgedAndMalformedRecordsAndAcceptsOthers() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    network.link(a, b);
+    var good = record(a, FABRIC, 1);
+    var forged = RecordCodec.record(good.body(), Bytes.of(new byte[64]));
+    var noise = Bytes.ofHex("ffff");
 
-        assertThat(network.sent)
-                .hasSizeBetween(20, 42)
-                .allMatch(message ->
-                        message instanceof GossipMessage.Summary
-                                || message instanceof GossipMessage.SummaryMatched);
-        assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
+    b.on(
+        new Gossip.MessageReceived(
+            a.id, new GossipMessage.Push(List.of(noise, forged, good.bytes()))));
+
+    assertThat(network.rejected)
+        .extracting(Gossip.InputRejected::reason)
+        .containsExactly(RejectionReason.MALFORMED, RejectionReason.BAD_SIGNATURE);
+    assertThat(b.gossip.records().records()).containsExactly(good);
+    assertThat(b.stored).containsExactly(good);
+  }
+
+  @Test
+  void stopsVerifyingRecordsFromSenderOfForgeries() {
+    var checked = new ArrayList<SignedRecord>();
+    var counted =
+        new GossipNetwork(
+            1,
+            record -> {
+              checked.add(record);
+              return record.signature().longAt(0) != 0;
+            });
+    var a = counted.add(ScopeSubscriptions.ALL);
+    var b = counted.add(ScopeSubscriptions.ALL);
+    var c = counted.add(ScopeSubscriptions.ALL);
+    counted.link(a, b);
+    counted.link(b, c);
+    for (int i = 1; i <= 200; i++) {
+      var body = record(a, FABRIC, i).body();
+      var forged = RecordCodec.record(body, Bytes.of(new byte[64]));
+      b.on(new Gossip.MessageReceived(a.id, new GossipMessage.Push(List.of(forged))));
+    }
+    assertThat(checked).hasSizeLessThan(20);
+
+    var good = record(c, FABRIC, 1);
+    b.on(new Gossip.MessageReceived(c.id, new GossipMessage.Push(List.of(good.bytes()))));
+    assertThat(b.gossip.records().records()).containsExactly(good);
+  }
+
+  @Test
+  void ignoresRequestsFromNonNeighbour() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    a.publish(record(a, FABRIC, 1));
+    var outsider = new Subject("beijing", "outsider");
+
+    a.on(
+        new Gossip.MessageReceived(
+            outsider, new GossipMessage.VersionListing(FABRIC, null, null, List.of())));
+
+    assertThat(network.sent).isEmpty();
+    assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_A_NEIGHBOUR);
+  }
+
+  @Test
+  void pushesUrgentRecordsFirstWithinBudgetPerTick() {
+    var gossip = newGossip(settings(4_096, 1 << 20));
+    var signer = TestKeys.signer(0);
+    var records = new ArrayList<SignedRecord>();
+    for (int i = 1; i <= 40; i++) {
+      records.add(endpoint(signer, FABRIC, "n" + i, i, 500));
+    }
+    var revocation =
+        signer.sign(
+            new Subject("beijing", "x"),
+            FABRIC,
+            new RecordVersion(0, 99),
+            new Payload.Revocation(TestKeys.signer(3).key(), "lost"));
+    records.add(revocation);
+    on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
+
+    var first = pushed(on(gossip, new Gossip.RecordsPublished(records), 0));
+    var idle = pushed(on(gossip, new Gossip.RecordsPublished(List.of()), 1));
+    var second = pushed(on(gossip, new Gossip.Tick(), 1_000));
+
+    assertThat(first.getFirst()).isEqualTo(revocation.bytes());
+    assertThat(first.stream().mapToInt(Bytes::size).sum()).isBetween(1_000, 4_000 + 1_200);
+    assertThat(idle).hasSizeLessThan(8);
+    assertThat(second).isNotEmpty();
+  }
+
+  /** Thousands of edges that polled at every tick would keep a connector busy for ever. */
+  @Test
+  void edgeBacksOffFromCloudNodeThatSendsButNeverAgrees() {
+    var gossip = newGossip(GossipSettings.DEFAULT);
+    on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.of(List.of(FABRIC))), 0);
+    var connector = new Gossip.NeighbourInfo("cloud", GossipRateLimitTier.CONNECTOR);
+    on(
+        gossip,
+        new Gossip.NeighboursChanged(
+            "plant-a", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(PEER, connector))),
+        0);
+
+    long polls = 0;
+    for (int millis = 0; millis < 60_000; millis += 500) {
+      on(gossip, new Gossip.MessageReceived(PEER, new GossipMessage.Push(List.of())), millis);
+      polls +=
+          on(gossip, new Gossip.Tick(), millis).stream()
+              .filter(Gossip.Send.class::isInstance)
+              .count();
     }
 
-    @Test
-    void neitherSendsNorStoresUnsubscribedScopes() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-        network.link(a, b);
-        a.publish(record(a, SITE, 1));
-        network.run(Duration.ofSeconds(5));
-        assertThat(network.sent).noneMatch(GossipMessage.Push.class::isInstance);
+    assertThat(polls).isBetween(10L, 16L);
+  }
 
-        var pushed = new GossipMessage.Push(List.of(record(a, SITE, 1).bytes()));
-        b.on(new Gossip.MessageReceived(a.id, pushed));
-
-        assertThat(b.gossip.records().size()).isZero();
-        assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_SUBSCRIBED);
+  @Test
+  void limitsResponsesToFloodingNeighbour() {
+    var gossip = newGossip(settings(8, 1 << 20));
+    var signer = TestKeys.signer(0);
+    on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
+    for (int i = 1; i <= 40; i++) {
+      on(
+          gossip,
+          new Gossip.RecordsPublished(List.of(endpoint(signer, FABRIC, "n" + i, i, 500))),
+          0);
     }
-
-    @Test
-    void fetchesAddedScopesAndDropsRemovedScopesExceptOwn() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-        network.link(a, b);
-        var theirs = record(a, SITE, 1);
-        var own = record(b, FABRIC, 1);
-        a.publish(theirs);
-        b.publish(own);
-
-        b.subscribe(ScopeSubscriptions.of(List.of(FABRIC, SITE)));
-        network.run(UNTIL_QUIET);
-        assertThat(b.gossip.records().records()).containsExactlyInAnyOrder(own, theirs);
-
-        b.subscribe(ScopeSubscriptions.NONE);
-        assertThat(b.gossip.records().records()).containsExactly(own);
-        assertThat(b.dropped).containsExactly(theirs);
+    var wrong = new GossipMessage.ScopeDigest(FABRIC, Bytes.of(new byte[16]));
+    var request = new GossipMessage.ScopeDigests(null, null, List.of(wrong));
+    long answered = 0;
+    for (int i = 0; i < 1_000; i++) {
+      answered +=
+          on(gossip, new Gossip.MessageReceived(PEER, request), 1).stream()
+              .filter(Gossip.Send.class::isInstance)
+              .count();
     }
+    assertThat(answered).isLessThan(8);
 
-    @Test
-    void learnsOwnHighestVersionAfterDiskLoss() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        var previous = record(b, FABRIC, 41);
-        a.publish(previous);
-        b.publish(record(b, FABRIC, 1));
-        network.link(a, b);
-        network.run(Duration.ofSeconds(3));
+    var many = Bytes.ofLongs(LongStream.range(0, 17).toArray());
+    var whole = Bytes.ofLongs(1);
+    var announcing = new GossipMessage.ReplicatedScopeList(false, whole, null, null, many);
+    assertThat(on(gossip, new Gossip.MessageReceived(PEER, announcing), 60_000))
+        .anyMatch(effect ->
+            effect instanceof Gossip.InputRejected rejected
+                && rejected.reason() == RejectionReason.FULL);
+  }
 
-        assertThat(b.ahead)
-                .containsExactly(new Gossip.OwnVersionConflict(b.signer.key(), previous.version()));
+  @Test
+  void fullStoreAcceptsNewVersionsButNoNewSlots() {
+    var gossip = newGossip(settings(8, 200));
+    on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.forCloudNode(10_000)), 0);
+    var signer = TestKeys.signer(1);
 
-        var above = record(b, FABRIC, 42);
-        b.publish(above);
-        network.run(UNTIL_QUIET);
-        assertThat(a.gossip.records().records()).containsExactly(above);
-        assertThat(b.ahead).hasSize(1);
+    push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
+    push(gossip, endpoint(signer, FABRIC, "n2", 2, 500));
+    push(gossip, endpoint(signer, FABRIC, "n1", 3, 500));
+
+    assertThat(gossip.records().records()).containsExactly(endpoint(signer, FABRIC, "n1", 3, 500));
+  }
+
+  @Test
+  void fullStoreAcceptsAuthorityRecords() {
+    var gossip = newGossip(settings(8, 200));
+    var signer = TestKeys.signer(1);
+
+    push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
+    push(gossip, endpoint(signer, FABRIC, "n2", 2, 500));
+
+    assertThat(gossip.records().size()).isEqualTo(2);
+  }
+
+  @Test
+  void sendsLargeRecordInOwnDatagram() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    network.link(a, b);
+    network.run(UNTIL_QUIET);
+    var large =
+        a.signer.sign(
+            new RecordType(99), a.id, FABRIC, new RecordVersion(0, 5), Bytes.of(new byte[16_000]));
+    a.on(new Gossip.RecordsPublished(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
+    network.run(UNTIL_QUIET);
+
+    assertThat(b.gossip.records().size()).isEqualTo(3);
+  }
+
+  private static GossipSettings settings(int maxQueuedSlots, long maxStoredBytes) {
+    return new GossipSettings(
+        Duration.ofSeconds(1), 4_000, 1 << 20, maxQueuedSlots, 16, maxStoredBytes, 4, 2, 16);
+  }
+
+  private static Gossip newGossip(GossipSettings settings) {
+    Set<RecordPublicKey> own = Set.of(TestKeys.signer(0).key());
+    var gossip = new Gossip(own, new IndexedRecordSet(), new RecordVerifier(), settings);
+    on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.ALL), 0);
+    var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);
+    on(
+        gossip,
+        new Gossip.NeighboursChanged(
+            "plant-a", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(PEER, near))),
+        0);
+    on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), 0);
+    return gossip;
+  }
+
+  private static List<Gossip.Effect> on(Gossip gossip, Gossip.Input input, long millis) {
+    return gossip.on(input, Instant.ofEpochMilli(millis), new Random(1));
+  }
+
+  private static void push(Gossip gossip, SignedRecord record) {
+    on(
+        gossip,
+        new Gossip.MessageReceived(PEER, new GossipMessage.Push(List.of(record.bytes()))),
+        0);
+  }
+
+  private static List<Bytes> pushed(List<Gossip.Effect> effects) {
+    var records = new ArrayList<Bytes>();
+    for (var effect : effects) {
+      if (effect instanceof Gossip.Send(_, GossipMessage.Push(var pushed))) {
+        records.addAll(pushed);
+      }
     }
+    return records;
+  }
 
-    @Test
-    void propagatesEquivocationUntilHigherVersionArrives() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        var c = network.add(ScopeSubscriptions.ALL);
-        var sharedSigner = TestKeys.signer(9);
-        a.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 500));
-        c.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 501));
-        network.link(a, b);
-        network.link(b, c);
-        network.run(Duration.ofSeconds(10));
+  private static SignedRecord record(GossipNetwork.Node node, Scope scope, int version) {
+    return endpoint(node, scope, node.id.uid(), version);
+  }
 
-        for (var node : network.nodes) {
-            assertThat(node.gossip.records().equivocations()).hasSize(1);
-            assertThat(node.gossip.records().decoded()).isEmpty();
-        }
+  private static SignedRecord endpoint(
+      GossipNetwork.Node node, Scope scope, String uid, int version) {
+    return endpoint(node.signer, scope, uid, version, 500);
+  }
 
-        c.publish(endpoint(sharedSigner, FABRIC, "n9", 2, 501));
-        network.run(UNTIL_QUIET);
-        for (var node : network.nodes) {
-            assertThat(node.gossip.records().equivocations()).isEmpty();
-            assertThat(node.gossip.records().decoded()).hasSize(1);
-        }
-    }
-
-    @Test
-    void rejectsForgedAndMalformedRecordsAndAcceptsOthers() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        network.link(a, b);
-        var good = record(a, FABRIC, 1);
-        var forged = RecordCodec.record(good.body(), Bytes.of(new byte[64]));
-        var noise = Bytes.ofHex("ffff");
-
-        b.on(
-                new Gossip.MessageReceived(
-                        a.id, new GossipMessage.Push(List.of(noise, forged, good.bytes()))));
-
-        assertThat(network.rejected)
-                .extracting(Gossip.InputRejected::reason)
-                .containsExactly(RejectionReason.MALFORMED, RejectionReason.BAD_SIGNATURE);
-        assertThat(b.gossip.records().records()).containsExactly(good);
-        assertThat(b.stored).containsExactly(good);
-    }
-
-    @Test
-    void stopsVerifyingRecordsFromSenderOfForgeries() {
-        var checked = new ArrayList<SignedRecord>();
-        var counted =
-                new GossipNetwork(
-                        1,
-                        record -> {
-                            checked.add(record);
-                            return record.signature().longAt(0) != 0;
-                        });
-        var a = counted.add(ScopeSubscriptions.ALL);
-        var b = counted.add(ScopeSubscriptions.ALL);
-        var c = counted.add(ScopeSubscriptions.ALL);
-        counted.link(a, b);
-        counted.link(b, c);
-        for (int i = 1; i <= 200; i++) {
-            var body = record(a, FABRIC, i).body();
-            var forged = RecordCodec.record(body, Bytes.of(new byte[64]));
-            b.on(new Gossip.MessageReceived(a.id, new GossipMessage.Push(List.of(forged))));
-        }
-        assertThat(checked).hasSizeLessThan(20);
-
-        var good = record(c, FABRIC, 1);
-        b.on(new Gossip.MessageReceived(c.id, new GossipMessage.Push(List.of(good.bytes()))));
-        assertThat(b.gossip.records().records()).containsExactly(good);
-    }
-
-    @Test
-    void ignoresRequestsFromNonNeighbour() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        a.publish(record(a, FABRIC, 1));
-        var outsider = new Subject("beijing", "outsider");
-
-        a.on(
-                new Gossip.MessageReceived(
-                        outsider, new GossipMessage.VersionListing(FABRIC, null, null, List.of())));
-
-        assertThat(network.sent).isEmpty();
-        assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_A_NEIGHBOUR);
-    }
-
-    @Test
-    void pushesUrgentRecordsFirstWithinBudgetPerTick() {
-        var gossip = newGossip(settings(4_096, 1 << 20));
-        var signer = TestKeys.signer(0);
-        var records = new ArrayList<SignedRecord>();
-        for (int i = 1; i <= 40; i++) {
-            records.add(endpoint(signer, FABRIC, "n" + i, i, 500));
-        }
-        var revocation =
-                signer.sign(
-                        new Subject("beijing", "x"),
-                        FABRIC,
-                        new RecordVersion(0, 99),
-                        new Payload.Revocation(TestKeys.signer(3).key(), "lost"));
-        records.add(revocation);
-        on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
-
-        var first = pushed(on(gossip, new Gossip.RecordsPublished(records), 0));
-        var idle = pushed(on(gossip, new Gossip.RecordsPublished(List.of()), 1));
-        var second = pushed(on(gossip, new Gossip.Tick(), 1_000));
-
-        assertThat(first.getFirst()).isEqualTo(revocation.bytes());
-        assertThat(first.stream().mapToInt(Bytes::size).sum()).isBetween(1_000, 4_000 + 1_200);
-        assertThat(idle).hasSizeLessThan(8);
-        assertThat(second).isNotEmpty();
-    }
-
-    /** Thousands of edges that polled at every tick would keep a connector busy for ever. */
-    @Test
-    void edgeBacksOffFromCloudNodeThatSendsButNeverAgrees() {
-        var gossip = newGossip(GossipSettings.DEFAULT);
-        on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.of(List.of(FABRIC))), 0);
-        var connector = new Gossip.NeighbourInfo("cloud", GossipRateLimitTier.CONNECTOR);
-        on(
-                gossip,
-                new Gossip.NeighboursChanged(
-                        "plant-a",
-                        GossipRateLimitTier.EDGE,
-                        new TreeMap<>(Map.of(PEER, connector))),
-                0);
-
-        long polls = 0;
-        for (int millis = 0; millis < 60_000; millis += 500) {
-            on(gossip, new Gossip.MessageReceived(PEER, new GossipMessage.Push(List.of())), millis);
-            polls +=
-                    on(gossip, new Gossip.Tick(), millis).stream()
-                            .filter(Gossip.Send.class::isInstance)
-                            .count();
-        }
-
-        assertThat(polls).isBetween(10L, 16L);
-    }
-
-    @Test
-    void limitsResponsesToFloodingNeighbour() {
-        var gossip = newGossip(settings(8, 1 << 20));
-        var signer = TestKeys.signer(0);
-        on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
-        for (int i = 1; i <= 40; i++) {
-            on(
-                    gossip,
-                    new Gossip.RecordsPublished(List.of(endpoint(signer, FABRIC, "n" + i, i, 500))),
-                    0);
-        }
-        var wrong = new GossipMessage.ScopeDigest(FABRIC, Bytes.of(new byte[16]));
-        var request = new GossipMessage.ScopeDigests(null, null, List.of(wrong));
-        long answered = 0;
-        for (int i = 0; i < 1_000; i++) {
-            answered +=
-                    on(gossip, new Gossip.MessageReceived(PEER, request), 1).stream()
-                            .filter(Gossip.Send.class::isInstance)
-                            .count();
-        }
-        assertThat(answered).isLessThan(8);
-
-        var many = Bytes.ofLongs(LongStream.range(0, 17).toArray());
-        var whole = Bytes.ofLongs(1);
-        var announcing = new GossipMessage.ReplicatedScopeList(false, whole, null, null, many);
-        assertThat(on(gossip, new Gossip.MessageReceived(PEER, announcing), 60_000))
-                .anyMatch(effect ->
-                        effect instanceof Gossip.InputRejected rejected
-                                && rejected.reason() == RejectionReason.FULL);
-    }
-
-    @Test
-    void fullStoreAcceptsNewVersionsButNoNewSlots() {
-        var gossip = newGossip(settings(8, 200));
-        on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.forCloudNode(10_000)), 0);
-        var signer = TestKeys.signer(1);
-
-        push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
-        push(gossip, endpoint(signer, FABRIC, "n2", 2, 500));
-        push(gossip, endpoint(signer, FABRIC, "n1", 3, 500));
-
-        assertThat(gossip.records().records())
-                .containsExactly(endpoint(signer, FABRIC, "n1", 3, 500));
-    }
-
-    @Test
-    void fullStoreAcceptsAuthorityRecords() {
-        var gossip = newGossip(settings(8, 200));
-        var signer = TestKeys.signer(1);
-
-        push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
-        push(gossip, endpoint(signer, FABRIC, "n2", 2, 500));
-
-        assertThat(gossip.records().size()).isEqualTo(2);
-    }
-
-    @Test
-    void sendsLargeRecordInOwnDatagram() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        network.link(a, b);
-        network.run(UNTIL_QUIET);
-        var large =
-                a.signer.sign(
-                        new RecordType(99),
-                        a.id,
-                        FABRIC,
-                        new RecordVersion(0, 5),
-                        Bytes.of(new byte[16_000]));
-        a.on(new Gossip.RecordsPublished(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
-        network.run(UNTIL_QUIET);
-
-        assertThat(b.gossip.records().size()).isEqualTo(3);
-    }
-
-    private static GossipSettings settings(int maxQueuedSlots, long maxStoredBytes) {
-        return new GossipSettings(
-                Duration.ofSeconds(1),
-                4_000,
-                1 << 20,
-                maxQueuedSlots,
-                16,
-                maxStoredBytes,
-                4,
-                2,
-                16);
-    }
-
-    private static Gossip newGossip(GossipSettings settings) {
-        Set<RecordPublicKey> own = Set.of(TestKeys.signer(0).key());
-        var gossip = new Gossip(own, new IndexedRecordSet(), new RecordVerifier(), settings);
-        on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.ALL), 0);
-        var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);
-        on(
-                gossip,
-                new Gossip.NeighboursChanged(
-                        "plant-a", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(PEER, near))),
-                0);
-        on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), 0);
-        return gossip;
-    }
-
-    private static List<Gossip.Effect> on(Gossip gossip, Gossip.Input input, long millis) {
-        return gossip.on(input, Instant.ofEpochMilli(millis), new Random(1));
-    }
-
-    private static void push(Gossip gossip, SignedRecord record) {
-        on(
-                gossip,
-                new Gossip.MessageReceived(PEER, new GossipMessage.Push(List.of(record.bytes()))),
-                0);
-    }
-
-    private static List<Bytes> pushed(List<Gossip.Effect> effects) {
-        var records = new ArrayList<Bytes>();
-        for (var effect : effects) {
-            if (effect instanceof Gossip.Send(_, GossipMessage.Push(var pushed))) {
-                records.addAll(pushed);
-            }
-        }
-        return records;
-    }
-
-    private static SignedRecord record(GossipNetwork.Node node, Scope scope, int version) {
-        return endpoint(node, scope, node.id.uid(), version);
-    }
-
-    private static SignedRecord endpoint(
-            GossipNetwork.Node node, Scope scope, String uid, int version) {
-        return endpoint(node.signer, scope, uid, version, 500);
-    }
-
-    private static SignedRecord endpoint(
-            RecordSigner signer, Scope scope, String uid, int version, int port) {
-        return signer.sign(
-                new Subject("beijing", uid),
-                scope,
-                new RecordVersion(0, version),
-                new Payload.Endpoint(List.of(), port, 1));
-    }
+  private static SignedRecord endpoint(
+      RecordSigner signer, Scope scope, String uid, int version, int port) {
+    return signer.sign(
+        new Subject("beijing", uid),
+        scope,
+        new RecordVersion(0, version),
+        new Payload.Endpoint(List.of(), port, 1));
+  }
 }

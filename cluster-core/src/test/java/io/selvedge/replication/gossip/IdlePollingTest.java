@@ -14,54 +14,53 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that an idle node polls less often until it receives a new record. */
 class IdlePollingTest {
-    private static final int TICKS = 32;
+  private static final int TICKS = 32;
 
-    private final TestGossip node =
-            new TestGossip(
-                    ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+  private final TestGossip node =
+      new TestGossip(ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
-    @Test
-    void pollsEdgeLessOftenUntilRecordArrives() {
-        node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
-        assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
-        var _ = polledIn(GossipNeighbours.IDLE_AFTER_TICKS);
+  @Test
+  void pollsEdgeLessOftenUntilRecordArrives() {
+    node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
+    assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
+    var _ = polledIn(GossipNeighbours.IDLE_AFTER_TICKS);
 
-        assertThat(polledIn(3 * GossipNeighbours.IDLE_POLL_TICKS)).hasSize(3);
-        assertThat(node.gossip.isIdle()).isTrue();
+    assertThat(polledIn(3 * GossipNeighbours.IDLE_POLL_TICKS)).hasSize(3);
+    assertThat(node.gossip.isIdle()).isTrue();
 
-        node.push(TestGossip.peer(1), TestGossip.record(1, 1));
-        assertThat(node.gossip.isIdle()).isFalse();
-        assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
+    node.push(TestGossip.peer(1), TestGossip.record(1, 1));
+    assertThat(node.gossip.isIdle()).isFalse();
+    assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
+  }
+
+  @Test
+  void pollsCloudNodeRarelyWhenIdleUntilReplyIsLost() {
+    node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
+    var _ = polledIn(2 * GossipNeighbours.IDLE_AFTER_TICKS);
+
+    assertThat(polledIn(400)).as("polls in 200 s").hasSizeBetween(9, 13);
+
+    int unanswered = 0;
+    for (int tick = 0; tick < 80; tick++) {
+      unanswered += (int) node.tick().stream().filter(Gossip.Send.class::isInstance).count();
     }
+    assertThat(unanswered).as("polls in 40 s").isGreaterThan(8);
+  }
 
-    @Test
-    void pollsCloudNodeRarelyWhenIdleUntilReplyIsLost() {
-        node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
-        var _ = polledIn(2 * GossipNeighbours.IDLE_AFTER_TICKS);
-
-        assertThat(polledIn(400)).as("polls in 200 s").hasSizeBetween(9, 13);
-
-        int unanswered = 0;
-        for (int tick = 0; tick < 80; tick++) {
-            unanswered += (int) node.tick().stream().filter(Gossip.Send.class::isInstance).count();
+  /**
+   * Runs the given number of ticks and returns the polled neighbours. Each neighbour replies that
+   * it is in sync.
+   */
+  private List<Subject> polledIn(int ticks) {
+    var polled = new ArrayList<Subject>();
+    for (int i = 0; i < ticks; i++) {
+      for (var effect : node.tick()) {
+        if (effect instanceof Gossip.Send(var to, GossipMessage.Summary summary)) {
+          polled.add(to);
+          node.receive(to, new GossipMessage.SummaryMatched(summary.digest()));
         }
-        assertThat(unanswered).as("polls in 40 s").isGreaterThan(8);
+      }
     }
-
-    /**
-     * Runs the given number of ticks and returns the polled neighbours. Each neighbour replies that
-     * it is in sync.
-     */
-    private List<Subject> polledIn(int ticks) {
-        var polled = new ArrayList<Subject>();
-        for (int i = 0; i < ticks; i++) {
-            for (var effect : node.tick()) {
-                if (effect instanceof Gossip.Send(var to, GossipMessage.Summary summary)) {
-                    polled.add(to);
-                    node.receive(to, new GossipMessage.SummaryMatched(summary.digest()));
-                }
-            }
-        }
-        return polled;
-    }
+    return polled;
+  }
 }

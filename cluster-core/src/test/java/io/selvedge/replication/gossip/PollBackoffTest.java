@@ -20,82 +20,77 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that unresponsive neighbours are polled less and less often. */
 class PollBackoffTest {
-    private static final NeighbourInfo NEAR = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
-    private static final Bytes ANY = Bytes.of(new byte[16]);
+  private static final NeighbourInfo NEAR = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
+  private static final Bytes ANY = Bytes.of(new byte[16]);
 
-    private final TestGossip node =
-            new TestGossip(
-                    ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+  private final TestGossip node =
+      new TestGossip(ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
-    @Test
-    void pollsUnresponsiveNeighbourLessOften() {
-        node.addNeighbour(1, NEAR);
-        node.addNeighbour(2, NEAR);
+  @Test
+  void pollsUnresponsiveNeighbourLessOften() {
+    node.addNeighbour(1, NEAR);
+    node.addNeighbour(2, NEAR);
 
-        var counts = countPolls(200, TestGossip.peer(1));
+    var counts = countPolls(200, TestGossip.peer(1));
 
-        assertThat(counts.get(TestGossip.peer(2))).as("every 2 s for a minute").isBetween(28, 36);
-        assertThat(countPolls(600, TestGossip.peer(1)).get(TestGossip.peer(2)))
-                .as("then every minute")
-                .isBetween(4, 6);
-        assertThat(counts.get(TestGossip.peer(1))).isGreaterThan(180);
-    }
+    assertThat(counts.get(TestGossip.peer(2))).as("every 2 s for a minute").isBetween(28, 36);
+    assertThat(countPolls(600, TestGossip.peer(1)).get(TestGossip.peer(2)))
+        .as("then every minute")
+        .isBetween(4, 6);
+    assertThat(counts.get(TestGossip.peer(1))).isGreaterThan(180);
+  }
 
-    @Test
-    void keepsPollingEverySecondWhenAllAreUnresponsive() {
-        node.addNeighbour(1, NEAR);
-        node.addNeighbour(2, NEAR);
+  @Test
+  void keepsPollingEverySecondWhenAllAreUnresponsive() {
+    node.addNeighbour(1, NEAR);
+    node.addNeighbour(2, NEAR);
 
-        assertThat(countPolls(100, null).values().stream().mapToInt(each -> each).sum())
-                .isGreaterThanOrEqualTo(50);
-    }
+    assertThat(countPolls(100, null).values().stream().mapToInt(each -> each).sum())
+        .isGreaterThanOrEqualTo(50);
+  }
 
-    @Test
-    void resetsBackoffOnAnyMessage() {
-        node.addNeighbour(1, NEAR);
-        node.addNeighbour(2, NEAR);
-        countPolls(100, TestGossip.peer(1));
-        assertThat(wasRecentlySeenAt(50)).isFalse();
+  @Test
+  void resetsBackoffOnAnyMessage() {
+    node.addNeighbour(1, NEAR);
+    node.addNeighbour(2, NEAR);
+    countPolls(100, TestGossip.peer(1));
+    assertThat(wasRecentlySeenAt(50)).isFalse();
 
-        node.receive(TestGossip.peer(2), new GossipMessage.SummaryMatched(ANY));
+    node.receive(TestGossip.peer(2), new GossipMessage.SummaryMatched(ANY));
 
-        assertThat(wasRecentlySeenAt(50)).isTrue();
-        assertThat(wasRecentlySeenAt(58)).isFalse();
-        assertThat(countPolls(6, TestGossip.peer(1)).getOrDefault(TestGossip.peer(2), 0))
-                .isPositive();
-    }
+    assertThat(wasRecentlySeenAt(50)).isTrue();
+    assertThat(wasRecentlySeenAt(58)).isFalse();
+    assertThat(countPolls(6, TestGossip.peer(1)).getOrDefault(TestGossip.peer(2), 0)).isPositive();
+  }
 
-    private boolean wasRecentlySeenAt(long second) {
-        var now = Instant.ofEpochSecond(second);
-        return node.gossip.wasSeenWithin(Duration.ofSeconds(5), TestGossip.peer(2), now);
-    }
+  private boolean wasRecentlySeenAt(long second) {
+    var now = Instant.ofEpochSecond(second);
+    return node.gossip.wasSeenWithin(Duration.ofSeconds(5), TestGossip.peer(2), now);
+  }
 
-    @Test
-    void pollsNeighbourImmediatelyWhenReachableAgain() {
-        node.addNeighbour(1, NEAR);
-        node.addNeighbour(2, NEAR);
-        countPolls(100, TestGossip.peer(1));
+  @Test
+  void pollsNeighbourImmediatelyWhenReachableAgain() {
+    node.addNeighbour(1, NEAR);
+    node.addNeighbour(2, NEAR);
+    countPolls(100, TestGossip.peer(1));
 
-        node.on(
-                new Gossip.NeighboursChanged(
-                        "s0",
-                        GossipRateLimitTier.EDGE,
-                        new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
+    node.on(
+        new Gossip.NeighboursChanged(
+            "s0", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
 
-        assertThat(TestGossip.polled(node.addNeighbour(2, NEAR)))
-                .containsExactly(TestGossip.peer(2));
-    }
+    assertThat(TestGossip.polled(node.addNeighbour(2, NEAR))).containsExactly(TestGossip.peer(2));
+  }
 
-    private Map<Subject, Integer> countPolls(int ticks, @Nullable Subject responsive) {
-        var counts = new HashMap<Subject, Integer>();
-        for (int i = 0; i < ticks; i++) {
-            for (var polled : TestGossip.polled(node.tick())) {
-                counts.merge(polled, 1, Integer::sum);
-                if (polled.equals(responsive)) {
-                    node.receive(polled, new GossipMessage.SummaryMatched(ANY));
-                }
-            }
+  private Map<Subject, Integer> countPolls(int ticks, @Nullable Subject responsive) {
+    var counts = new HashMap<Subject, Integer>();
+    for (int i = 0; i < ticks; i++) {
+      for (var polled : TestGossip.polled(node.tick())) {
+        counts.merge(polled, 1, Integer::sum);
+        if (polled.equals(responsive)) {
+          node.receive(polled, new GossipMessage.SummaryMatched(ANY));
         }
-        return counts;
+      }
     }
+    return counts;
+  }
 }

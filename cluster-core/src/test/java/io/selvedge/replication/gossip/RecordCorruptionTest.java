@@ -35,158 +35,153 @@ import org.junit.jupiter.api.Test;
  * not as a deletion.
  */
 class RecordCorruptionTest {
-    private static final Signer ROOT = TestKeys.signer(100);
-    private static final Signer EDGE = TestKeys.signer(2);
-    private static final Scope FABRIC = new Scope.Fabric();
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Signer ROOT = TestKeys.signer(100);
+  private static final Signer EDGE = TestKeys.signer(2);
+  private static final Scope FABRIC = new Scope.Fabric();
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-    private final Map<Bytes, SignedRecord> disk = new HashMap<>();
-    private final IndexedRecordSet stored = new IndexedRecordSet(disk::get);
-    private final SplittableRandom random = new SplittableRandom(1);
-    private final RecordReplica node =
-            new RecordReplica(
-                    new RecordReplica.Identity(TestRecords.node(1), TestKeys.signer(1), ROOT.key()),
-                    stored,
-                    new RecordVersion(1, 0),
-                    new RecordVerifier(),
-                    GossipSettings.DEFAULT);
-    private final SignedRecord settings = signed(1, "fabric", TestRecords.settings("beijing"));
-    private final SignedRecord revocation = revocation(2);
+  private final Map<Bytes, SignedRecord> disk = new HashMap<>();
+  private final IndexedRecordSet stored = new IndexedRecordSet(disk::get);
+  private final SplittableRandom random = new SplittableRandom(1);
+  private final RecordReplica node =
+      new RecordReplica(
+          new RecordReplica.Identity(TestRecords.node(1), TestKeys.signer(1), ROOT.key()),
+          stored,
+          new RecordVersion(1, 0),
+          new RecordVerifier(),
+          GossipSettings.DEFAULT);
+  private final SignedRecord settings = signed(1, "fabric", TestRecords.settings("beijing"));
+  private final SignedRecord revocation = revocation(2);
 
-    @BeforeEach
-    void start() {
-        var grants = List.of(grant(1), grant(2), settings, revocation);
-        perform(node.start(grants, NOW, random));
-        assertThat(node.view().isRevoked(EDGE.key())).isTrue();
+  @BeforeEach
+  void start() {
+    var grants = List.of(grant(1), grant(2), settings, revocation);
+    perform(node.start(grants, NOW, random));
+    assertThat(node.view().isRevoked(EDGE.key())).isTrue();
+  }
+
+  @Test
+  void refetchesCorruptRecordFromNeighbour() {
+    var network = new GossipNetwork(1, _ -> true);
+    var a = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    a.publish(settings);
+    a.publish(revocation);
+    network.link(a, b);
+    network.run(Duration.ofSeconds(3));
+    b.corrupt(revocation);
+
+    assertThat(b.gossip.records().records()).containsExactly(settings);
+    network.run(Duration.ofSeconds(3));
+
+    assertThat(b.gossip.records().records()).hasSize(2).contains(revocation);
+    assertThat(network.converged()).isTrue();
+  }
+
+  @Test
+  void dropsCorruptRecordButKeepsItInView() {
+    var before = stored.digest(FABRIC);
+    corruptAndRead(revocation);
+
+    assertThat(stored.losses(FABRIC)).containsKey(revocation.slotHash());
+    assertThat(stored.digest(FABRIC)).isNotEqualTo(before);
+    assertThat(node.view().isRevoked(EDGE.key())).isTrue();
+
+    publish(revocation);
+    assertThat(stored.records(FABRIC)).contains(revocation);
+    assertThat(stored.losses(FABRIC)).isEmpty();
+  }
+
+  @Test
+  void doesNotReplaceCorruptRecordWithOlderVersion() {
+    var newer = signed(9, "fabric", TestRecords.settings("renamed"));
+    publish(newer);
+    corruptAndRead(newer);
+
+    assertThat(stored.previewMerge(settings)).isEqualTo(IndexedRecordSet.MergeResult.SUPERSEDED);
+    publish(settings);
+    assertThat(stored.records(FABRIC)).doesNotContain(settings);
+    assertThat(node.view().settings())
+        .satisfies(trusted -> assertThat(String.valueOf(trusted)).contains("renamed"));
+  }
+
+  @Test
+  void keepsEquivocatingSlotUntrustedWhenOneRecordIsCorrupt() {
+    var other = signed(1, "fabric", TestRecords.settings("liar"));
+    publish(other);
+    assertThat(node.view().settings()).isNull();
+    corruptAndRead(other);
+    assertThat(node.view().settings()).isNull();
+    assertThat(stored.records(FABRIC)).doesNotContain(settings, other);
+  }
+
+  @Test
+  void republishesCorruptOwnRecordWithHigherVersion() {
+    var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+    perform(node.on(underlay, NOW, random));
+    var original = endpoint();
+    disk.remove(original.hash());
+    stored.records(TestRecords.scope(1));
+    perform(node.on(new ReplicaInput.Tick(), NOW, random));
+    perform(node.on(new ReplicaInput.Tick(), NOW, random));
+
+    assertThat(endpoint().version()).isGreaterThan(original.version());
+  }
+
+  private void corruptAndRead(SignedRecord record) {
+    disk.remove(record.hash());
+    stored.records(FABRIC);
+    publish(signed(1, "trust", new Payload.TrustBundle(List.of())));
+    perform(node.on(new ReplicaInput.Tick(), NOW, random));
+  }
+
+  private SignedRecord endpoint() {
+    return stored.records(TestRecords.scope(1)).stream()
+        .filter(record -> record.header().type().equals(RecordType.ENDPOINT))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void publish(SignedRecord record) {
+    perform(node.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random));
+  }
+
+  private void perform(List<ReplicaEffect> effects) {
+    for (var effect : effects) {
+      if (effect instanceof ReplicaEffect.Store(var records)) {
+        records.forEach(record -> disk.put(record.hash(), record));
+      }
     }
+    node.evictBodies();
+  }
 
-    @Test
-    void refetchesCorruptRecordFromNeighbour() {
-        var network = new GossipNetwork(1, _ -> true);
-        var a = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-        a.publish(settings);
-        a.publish(revocation);
-        network.link(a, b);
-        network.run(Duration.ofSeconds(3));
-        b.corrupt(revocation);
+  private static SignedRecord grant(int number) {
+    var key = TestKeys.signer(number).key();
+    var template = TestRecords.grant(number);
+    var grant =
+        TestPayloads.grant(
+            template.name(),
+            template.roles(),
+            template.site(),
+            "",
+            "",
+            template.fabricAddress(),
+            template.podCidrs(),
+            template.publicAddresses(),
+            template.communities(),
+            template.backbone(),
+            key,
+            template.ikeKey());
+    return ROOT.sign(
+        TestRecords.node(number), TestRecords.scope(number), new RecordVersion(1, 1), grant);
+  }
 
-        assertThat(b.gossip.records().records()).containsExactly(settings);
-        network.run(Duration.ofSeconds(3));
+  private static SignedRecord revocation(int number) {
+    var key = TestKeys.signer(number).key();
+    return signed(1, "key:" + key.hex(), new Payload.Revocation(key, "lost"));
+  }
 
-        assertThat(b.gossip.records().records()).hasSize(2).contains(revocation);
-        assertThat(network.converged()).isTrue();
-    }
-
-    @Test
-    void dropsCorruptRecordButKeepsItInView() {
-        var before = stored.digest(FABRIC);
-        corruptAndRead(revocation);
-
-        assertThat(stored.losses(FABRIC)).containsKey(revocation.slotHash());
-        assertThat(stored.digest(FABRIC)).isNotEqualTo(before);
-        assertThat(node.view().isRevoked(EDGE.key())).isTrue();
-
-        publish(revocation);
-        assertThat(stored.records(FABRIC)).contains(revocation);
-        assertThat(stored.losses(FABRIC)).isEmpty();
-    }
-
-    @Test
-    void doesNotReplaceCorruptRecordWithOlderVersion() {
-        var newer = signed(9, "fabric", TestRecords.settings("renamed"));
-        publish(newer);
-        corruptAndRead(newer);
-
-        assertThat(stored.previewMerge(settings))
-                .isEqualTo(IndexedRecordSet.MergeResult.SUPERSEDED);
-        publish(settings);
-        assertThat(stored.records(FABRIC)).doesNotContain(settings);
-        assertThat(node.view().settings())
-                .satisfies(trusted -> assertThat(String.valueOf(trusted)).contains("renamed"));
-    }
-
-    @Test
-    void keepsEquivocatingSlotUntrustedWhenOneRecordIsCorrupt() {
-        var other = signed(1, "fabric", TestRecords.settings("liar"));
-        publish(other);
-        assertThat(node.view().settings()).isNull();
-        corruptAndRead(other);
-        assertThat(node.view().settings()).isNull();
-        assertThat(stored.records(FABRIC)).doesNotContain(settings, other);
-    }
-
-    @Test
-    void republishesCorruptOwnRecordWithHigherVersion() {
-        var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
-        perform(node.on(underlay, NOW, random));
-        var original = endpoint();
-        disk.remove(original.hash());
-        stored.records(TestRecords.scope(1));
-        perform(node.on(new ReplicaInput.Tick(), NOW, random));
-        perform(node.on(new ReplicaInput.Tick(), NOW, random));
-
-        assertThat(endpoint().version()).isGreaterThan(original.version());
-    }
-
-    private void corruptAndRead(SignedRecord record) {
-        disk.remove(record.hash());
-        stored.records(FABRIC);
-        publish(signed(1, "trust", new Payload.TrustBundle(List.of())));
-        perform(node.on(new ReplicaInput.Tick(), NOW, random));
-    }
-
-    private SignedRecord endpoint() {
-        return stored.records(TestRecords.scope(1)).stream()
-                .filter(record -> record.header().type().equals(RecordType.ENDPOINT))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private void publish(SignedRecord record) {
-        perform(node.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random));
-    }
-
-    private void perform(List<ReplicaEffect> effects) {
-        for (var effect : effects) {
-            if (effect instanceof ReplicaEffect.Store(var records)) {
-                records.forEach(record -> disk.put(record.hash(), record));
-            }
-        }
-        node.evictBodies();
-    }
-
-    private static SignedRecord grant(int number) {
-        var key = TestKeys.signer(number).key();
-        var template = TestRecords.grant(number);
-        var grant =
-                TestPayloads.grant(
-                        template.name(),
-                        template.roles(),
-                        template.site(),
-                        "",
-                        "",
-                        template.fabricAddress(),
-                        template.podCidrs(),
-                        template.publicAddresses(),
-                        template.communities(),
-                        template.backbone(),
-                        key,
-                        template.ikeKey());
-        return ROOT.sign(
-                TestRecords.node(number),
-                TestRecords.scope(number),
-                new RecordVersion(1, 1),
-                grant);
-    }
-
-    private static SignedRecord revocation(int number) {
-        var key = TestKeys.signer(number).key();
-        return signed(1, "key:" + key.hex(), new Payload.Revocation(key, "lost"));
-    }
-
-    private static SignedRecord signed(long version, String uid, Payload payload) {
-        return ROOT.sign(
-                new Subject("beijing", uid), FABRIC, new RecordVersion(1, version), payload);
-    }
+  private static SignedRecord signed(long version, String uid, Payload payload) {
+    return ROOT.sign(new Subject("beijing", uid), FABRIC, new RecordVersion(1, version), payload);
+  }
 }

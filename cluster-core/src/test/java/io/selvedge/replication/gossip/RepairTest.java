@@ -26,179 +26,176 @@ import org.junit.jupiter.api.Test;
  * equal records.
  */
 class RepairTest {
-    private static final Scope LINE = new Scope.OfCommunity("line");
+  private static final Scope LINE = new Scope.OfCommunity("line");
 
-    private final GossipNetwork network = new GossipNetwork(1, _ -> true);
+  private final GossipNetwork network = new GossipNetwork(1, _ -> true);
 
-    @Test
-    void repairsOneOfTwoThousandRecordsCheaply() {
-        var a = network.add(ScopeSubscriptions.of(List.of(LINE)));
-        var b = network.add(ScopeSubscriptions.of(List.of(LINE)));
-        fill(2_000, _ -> LINE, a, b);
+  @Test
+  void repairsOneOfTwoThousandRecordsCheaply() {
+    var a = network.add(ScopeSubscriptions.of(List.of(LINE)));
+    var b = network.add(ScopeSubscriptions.of(List.of(LINE)));
+    fill(2_000, _ -> LINE, a, b);
 
-        assertRepairs(a, b, record(1_000, LINE, 2));
+    assertRepairs(a, b, record(1_000, LINE, 2));
 
-        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(10);
-        assertThat(bytes()).isLessThan(8_000);
+    assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(10);
+    assertThat(bytes()).isLessThan(8_000);
+  }
+
+  @Test
+  void repairsOneOfFiveThousandScopesCheaply() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    fill(5_000, RepairTest::site, a, b);
+
+    assertRepairs(a, b, record(77, site(77), 2));
+
+    assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
+    assertThat(bytes()).isLessThan(15_000);
+  }
+
+  @Test
+  void repairsMissingScopeCheaply() {
+    var a = network.add(ScopeSubscriptions.ALL);
+    var b = network.add(ScopeSubscriptions.ALL);
+    fill(5_000, RepairTest::site, a, b);
+
+    assertRepairs(a, b, record(9_999, site(9_999), 1));
+
+    assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
+  }
+
+  @Test
+  void fillsEmptyNodeWithoutListings() {
+    var full = network.add(ScopeSubscriptions.ALL);
+    var empty = network.add(ScopeSubscriptions.of(sites(50)));
+    fill(50, RepairTest::site, full);
+    network.link(full, empty);
+    network.run(Duration.ofSeconds(3));
+
+    assertThat(network.converged()).isTrue();
+    assertThat(empty.gossip.records().size()).isEqualTo(50);
+    assertThat(network.sent).noneMatch(GossipMessage.VersionListing.class::isInstance);
+    long pushed =
+        network.sent.stream()
+            .mapToLong(sent -> sent instanceof GossipMessage.Push(var records) ? records.size() : 0)
+            .sum();
+    assertThat(pushed).isLessThanOrEqualTo(50);
+  }
+
+  @Test
+  void announcesInterestsOnceAndThenOnlyChanges() {
+    var cloudNode = network.add(ScopeSubscriptions.ALL);
+    var edge = network.add(ScopeSubscriptions.of(sites(300)));
+    network.link(cloudNode, edge);
+    network.run(Duration.ofSeconds(5));
+    assertThat(interests().stream().mapToInt(RepairTest::count).sum()).isEqualTo(300);
+
+    network.sent.clear();
+    network.run(Duration.ofSeconds(20));
+    assertThat(interests()).isEmpty();
+
+    edge.subscribe(ScopeSubscriptions.of(sites(301)));
+    network.run(Duration.ofSeconds(20));
+    assertThat(interests()).hasSize(1).allMatch(message -> count(message) == 1);
+
+    cloudNode.publish(record(300, site(300), 1));
+    network.run(Duration.ofMillis(200));
+    assertThat(edge.gossip.records().size()).isEqualTo(1);
+  }
+
+  @Test
+  void resendsLostInterests() {
+    var cloudNode = network.add(ScopeSubscriptions.ALL);
+    var edge = network.add(ScopeSubscriptions.of(sites(30)));
+    network.link(cloudNode, edge);
+    network.run(Duration.ofSeconds(5));
+    network.partitioned(true);
+    edge.subscribe(ScopeSubscriptions.of(sites(60)));
+    cloudNode.publish(record(50, site(50), 1));
+    network.run(Duration.ofSeconds(5));
+    assertThat(edge.gossip.records().size()).isZero();
+
+    network.partitioned(false);
+    network.run(Duration.ofSeconds(3));
+
+    assertThat(edge.gossip.records().size()).isEqualTo(1);
+  }
+
+  /**
+   * Links two nodes that store the same records, publishes a record on one of them during a
+   * partition, and asserts that they converge afterwards.
+   */
+  private void assertRepairs(GossipNetwork.Node a, GossipNetwork.Node b, SignedRecord record) {
+    network.link(a, b);
+    network.run(Duration.ofSeconds(5));
+    assertThat(network.converged()).isTrue();
+    network.partitioned(true);
+    a.publish(record);
+    network.run(Duration.ofSeconds(1));
+    network.partitioned(false);
+    network.sent.clear();
+
+    network.run(Duration.ofSeconds(4));
+
+    assertThat(network.converged()).isTrue();
+    assertThat(b.gossip.records().records(record.slot())).containsExactly(record);
+    assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
+  }
+
+  private static void fill(int records, IntFunction<Scope> scope, GossipNetwork.Node... nodes) {
+    var all = new ArrayList<SignedRecord>();
+    for (int i = 0; i < records; i++) {
+      all.add(record(i, scope.apply(i), 1));
     }
-
-    @Test
-    void repairsOneOfFiveThousandScopesCheaply() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        fill(5_000, RepairTest::site, a, b);
-
-        assertRepairs(a, b, record(77, site(77), 2));
-
-        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
-        assertThat(bytes()).isLessThan(15_000);
+    for (var node : nodes) {
+      node.on(new Gossip.RecordsPublished(all));
     }
+  }
 
-    @Test
-    void repairsMissingScopeCheaply() {
-        var a = network.add(ScopeSubscriptions.ALL);
-        var b = network.add(ScopeSubscriptions.ALL);
-        fill(5_000, RepairTest::site, a, b);
+  private static boolean isNotIdle(GossipMessage message) {
+    return !(message instanceof GossipMessage.Summary
+        || message instanceof GossipMessage.SummaryMatched);
+  }
 
-        assertRepairs(a, b, record(9_999, site(9_999), 1));
+  private long bytes() {
+    return network.sent.stream()
+        .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
+        .sum();
+  }
 
-        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
+  private List<GossipMessage.ReplicatedScopeList> interests() {
+    return network.sent.stream()
+        .filter(GossipMessage.ReplicatedScopeList.class::isInstance)
+        .map(GossipMessage.ReplicatedScopeList.class::cast)
+        .toList();
+  }
+
+  private static int count(GossipMessage.ReplicatedScopeList message) {
+    return message.hashes().size() / GossipMessage.SHORT_SIZE;
+  }
+
+  private static Scope site(int number) {
+    return new Scope.Site("s" + number);
+  }
+
+  private static List<Scope> sites(int count) {
+    var sites = new ArrayList<Scope>();
+    for (int i = 0; i < count; i++) {
+      sites.add(site(i));
     }
+    return sites;
+  }
 
-    @Test
-    void fillsEmptyNodeWithoutListings() {
-        var full = network.add(ScopeSubscriptions.ALL);
-        var empty = network.add(ScopeSubscriptions.of(sites(50)));
-        fill(50, RepairTest::site, full);
-        network.link(full, empty);
-        network.run(Duration.ofSeconds(3));
-
-        assertThat(network.converged()).isTrue();
-        assertThat(empty.gossip.records().size()).isEqualTo(50);
-        assertThat(network.sent).noneMatch(GossipMessage.VersionListing.class::isInstance);
-        long pushed =
-                network.sent.stream()
-                        .mapToLong(sent ->
-                                sent instanceof GossipMessage.Push(var records)
-                                        ? records.size()
-                                        : 0)
-                        .sum();
-        assertThat(pushed).isLessThanOrEqualTo(50);
-    }
-
-    @Test
-    void announcesInterestsOnceAndThenOnlyChanges() {
-        var cloudNode = network.add(ScopeSubscriptions.ALL);
-        var edge = network.add(ScopeSubscriptions.of(sites(300)));
-        network.link(cloudNode, edge);
-        network.run(Duration.ofSeconds(5));
-        assertThat(interests().stream().mapToInt(RepairTest::count).sum()).isEqualTo(300);
-
-        network.sent.clear();
-        network.run(Duration.ofSeconds(20));
-        assertThat(interests()).isEmpty();
-
-        edge.subscribe(ScopeSubscriptions.of(sites(301)));
-        network.run(Duration.ofSeconds(20));
-        assertThat(interests()).hasSize(1).allMatch(message -> count(message) == 1);
-
-        cloudNode.publish(record(300, site(300), 1));
-        network.run(Duration.ofMillis(200));
-        assertThat(edge.gossip.records().size()).isEqualTo(1);
-    }
-
-    @Test
-    void resendsLostInterests() {
-        var cloudNode = network.add(ScopeSubscriptions.ALL);
-        var edge = network.add(ScopeSubscriptions.of(sites(30)));
-        network.link(cloudNode, edge);
-        network.run(Duration.ofSeconds(5));
-        network.partitioned(true);
-        edge.subscribe(ScopeSubscriptions.of(sites(60)));
-        cloudNode.publish(record(50, site(50), 1));
-        network.run(Duration.ofSeconds(5));
-        assertThat(edge.gossip.records().size()).isZero();
-
-        network.partitioned(false);
-        network.run(Duration.ofSeconds(3));
-
-        assertThat(edge.gossip.records().size()).isEqualTo(1);
-    }
-
-    /**
-     * Links two nodes that store the same records, publishes a record on one of them during a
-     * partition, and asserts that they converge afterwards.
-     */
-    private void assertRepairs(GossipNetwork.Node a, GossipNetwork.Node b, SignedRecord record) {
-        network.link(a, b);
-        network.run(Duration.ofSeconds(5));
-        assertThat(network.converged()).isTrue();
-        network.partitioned(true);
-        a.publish(record);
-        network.run(Duration.ofSeconds(1));
-        network.partitioned(false);
-        network.sent.clear();
-
-        network.run(Duration.ofSeconds(4));
-
-        assertThat(network.converged()).isTrue();
-        assertThat(b.gossip.records().records(record.slot())).containsExactly(record);
-        assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
-    }
-
-    private static void fill(int records, IntFunction<Scope> scope, GossipNetwork.Node... nodes) {
-        var all = new ArrayList<SignedRecord>();
-        for (int i = 0; i < records; i++) {
-            all.add(record(i, scope.apply(i), 1));
-        }
-        for (var node : nodes) {
-            node.on(new Gossip.RecordsPublished(all));
-        }
-    }
-
-    private static boolean isNotIdle(GossipMessage message) {
-        return !(message instanceof GossipMessage.Summary
-                || message instanceof GossipMessage.SummaryMatched);
-    }
-
-    private long bytes() {
-        return network.sent.stream()
-                .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
-                .sum();
-    }
-
-    private List<GossipMessage.ReplicatedScopeList> interests() {
-        return network.sent.stream()
-                .filter(GossipMessage.ReplicatedScopeList.class::isInstance)
-                .map(GossipMessage.ReplicatedScopeList.class::cast)
-                .toList();
-    }
-
-    private static int count(GossipMessage.ReplicatedScopeList message) {
-        return message.hashes().size() / GossipMessage.SHORT_SIZE;
-    }
-
-    private static Scope site(int number) {
-        return new Scope.Site("s" + number);
-    }
-
-    private static List<Scope> sites(int count) {
-        var sites = new ArrayList<Scope>();
-        for (int i = 0; i < count; i++) {
-            sites.add(site(i));
-        }
-        return sites;
-    }
-
-    private static SignedRecord record(int number, Scope scope, int version) {
-        var header =
-                new RecordHeader(
-                        RecordType.ENDPOINT,
-                        new Subject("beijing", "n" + number),
-                        TestGossip.writer(9),
-                        scope,
-                        new RecordVersion(0, version));
-        var body = RecordCodec.body(header, Bytes.of(new byte[100]));
-        return new SignedRecord(header, body, Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]));
-    }
+  private static SignedRecord record(int number, Scope scope, int version) {
+    var header =
+        new RecordHeader(
+            RecordType.ENDPOINT,
+            new Subject("beijing", "n" + number),
+            TestGossip.writer(9),
+            scope,
+            new RecordVersion(0, version));
+    var body = RecordCodec.body(header, Bytes.of(new byte[100]));
+    return new SignedRecord(header, body, Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]));
+  }
 }

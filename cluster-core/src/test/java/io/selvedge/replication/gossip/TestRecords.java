@@ -30,118 +30,117 @@ import java.util.stream.Stream;
  * authorities.
  */
 public final class TestRecords {
-    public static final RecordPublicKey ROOT = key(1_000_000);
-    public static final RecordPublicKey FIRST = key(1_000_001);
-    public static final RecordPublicKey SECOND = key(1_000_002);
-    public static final RecordPublicKey THIRD = key(1_000_003);
+  public static final RecordPublicKey ROOT = key(1_000_000);
+  public static final RecordPublicKey FIRST = key(1_000_001);
+  public static final RecordPublicKey SECOND = key(1_000_002);
+  public static final RecordPublicKey THIRD = key(1_000_003);
 
-    public static final Scope FABRIC = new Scope.Fabric();
+  public static final Scope FABRIC = new Scope.Fabric();
 
-    private TestRecords() {}
+  private TestRecords() {}
 
-    public static RecordPublicKey key(int number) {
-        return new RecordPublicKey(Bytes.ofHex("%064x".formatted(number)));
-    }
+  public static RecordPublicKey key(int number) {
+    return new RecordPublicKey(Bytes.ofHex("%064x".formatted(number)));
+  }
 
-    static IkeKey ikeKey(int number) {
-        return new IkeKey(Bytes.ofHex("%0182x".formatted(number)));
-    }
+  static IkeKey ikeKey(int number) {
+    return new IkeKey(Bytes.ofHex("%0182x".formatted(number)));
+  }
 
-    public static Subject node(int number) {
-        return new Subject("beijing", "uid-" + number);
-    }
+  public static Subject node(int number) {
+    return new Subject("beijing", "uid-" + number);
+  }
 
-    public static Scope scope(int node) {
-        return new Scope.OfNode(node(node));
-    }
+  public static Scope scope(int node) {
+    return new Scope.OfNode(node(node));
+  }
 
-    public static IpAddress address(int number) {
-        return Cidr.parse("100.71.0.0/16").address(number);
-    }
+  public static IpAddress address(int number) {
+    return Cidr.parse("100.71.0.0/16").address(number);
+  }
 
-    static Cidr pods(int number) {
-        return Cidr.parse("10.244.%d.0/24".formatted(number));
-    }
+  static Cidr pods(int number) {
+    return Cidr.parse("10.244.%d.0/24".formatted(number));
+  }
 
-    public static Payload.TrustBundle trust(RecordPublicKey... keys) {
-        return new Payload.TrustBundle(List.of(keys));
-    }
+  public static Payload.TrustBundle trust(RecordPublicKey... keys) {
+    return new Payload.TrustBundle(List.of(keys));
+  }
 
-    public static NodeGrant grant(int node) {
-        return grant(node, node, node, node);
-    }
+  public static NodeGrant grant(int node) {
+    return grant(node, node, node, node);
+  }
 
-    /**
-     * Returns a grant with the address, pod CIDR and keys of the given node numbers. Node 0 is a
-     * connector. Any other node is an edge whose number determines its site.
-     */
-    public static NodeGrant grant(int node, int address, int pods, int keys) {
-        return TestPayloads.grant(
-                "node" + node,
-                new TreeSet<>(node == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
-                node == 0 ? "cloud" : node < 16 ? "plant" : "other",
-                "",
-                "",
-                address(address),
-                new TreeSet<>(List.of(pods(pods))),
-                List.of(),
-                new TreeSet<>(List.of("line")),
-                new TreeSet<>(),
-                key(keys),
-                ikeKey(keys));
-    }
+  /**
+   * Returns a grant with the address, pod CIDR and keys of the given node numbers. Node 0 is a
+   * connector. Any other node is an edge whose number determines its site.
+   */
+  public static NodeGrant grant(int node, int address, int pods, int keys) {
+    return TestPayloads.grant(
+        "node" + node,
+        new TreeSet<>(node == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
+        node == 0 ? "cloud" : node < 16 ? "plant" : "other",
+        "",
+        "",
+        address(address),
+        new TreeSet<>(List.of(pods(pods))),
+        List.of(),
+        new TreeSet<>(List.of("line")),
+        new TreeSet<>(),
+        key(keys),
+        ikeKey(keys));
+  }
 
-    public static Payload.FabricSettings settings(String cluster) {
-        return TestPayloads.settings(
-                cluster,
-                new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
-                new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
-                Cidr.parse("100.71.0.0/16"),
-                new TreeMap<>(Map.of(node(0), List.of(IpAddress.parse("10.99.1.2")))),
-                1400);
-    }
+  public static Payload.FabricSettings settings(String cluster) {
+    return TestPayloads.settings(
+        cluster,
+        new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
+        new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
+        Cidr.parse("100.71.0.0/16"),
+        new TreeMap<>(Map.of(node(0), List.of(IpAddress.parse("10.99.1.2")))),
+        1400);
+  }
 
-    public static Payload.Community line(Integer... members) {
-        var subjects = Stream.of(members).map(TestRecords::node).toList();
-        return new Payload.Community("line", new TreeSet<>(subjects));
-    }
+  public static Payload.Community line(Integer... members) {
+    var subjects = Stream.of(members).map(TestRecords::node).toList();
+    return new Payload.Community("line", new TreeSet<>(subjects));
+  }
 
-    public static DecodedRecord writtenBy(
-            RecordPublicKey writer, Subject subject, Scope scope, Payload payload) {
-        return writtenBy(writer, subject, scope, 1, 0, payload);
-    }
+  public static DecodedRecord writtenBy(
+      RecordPublicKey writer, Subject subject, Scope scope, Payload payload) {
+    return writtenBy(writer, subject, scope, 1, 0, payload);
+  }
 
-    public static DecodedRecord writtenBy(
-            RecordPublicKey writer,
-            Subject subject,
-            Scope scope,
-            long sequence,
-            long publication,
-            Payload payload) {
-        var version = new RecordVersion(1, sequence);
-        return new DecodedRecord(
-                new RecordHeader(payload.type(), subject, writer, scope, version, publication),
-                payload);
-    }
+  public static DecodedRecord writtenBy(
+      RecordPublicKey writer,
+      Subject subject,
+      Scope scope,
+      long sequence,
+      long publication,
+      Payload payload) {
+    var version = new RecordVersion(1, sequence);
+    return new DecodedRecord(
+        new RecordHeader(payload.type(), subject, writer, scope, version, publication), payload);
+  }
 
-    public static DecodedRecord granted(RecordPublicKey writer, int node, NodeGrant grant) {
-        return writtenBy(writer, node(node), scope(node), grant);
-    }
+  public static DecodedRecord granted(RecordPublicKey writer, int node, NodeGrant grant) {
+    return writtenBy(writer, node(node), scope(node), grant);
+  }
 
-    public static DecodedRecord granted(RecordPublicKey writer, int node) {
-        return granted(writer, node, grant(node));
-    }
+  public static DecodedRecord granted(RecordPublicKey writer, int node) {
+    return granted(writer, node, grant(node));
+  }
 
-    public static DecodedRecord trusted(RecordPublicKey... keys) {
-        return writtenBy(ROOT, new Subject("beijing", "trust"), FABRIC, trust(keys));
-    }
+  public static DecodedRecord trusted(RecordPublicKey... keys) {
+    return writtenBy(ROOT, new Subject("beijing", "trust"), FABRIC, trust(keys));
+  }
 
-    public static DecodedRecord revoked(RecordPublicKey by, RecordPublicKey key) {
-        var subject = new Subject("beijing", "key:" + key.hex());
-        return writtenBy(by, subject, FABRIC, new Payload.Revocation(key, "test"));
-    }
+  public static DecodedRecord revoked(RecordPublicKey by, RecordPublicKey key) {
+    var subject = new Subject("beijing", "key:" + key.hex());
+    return writtenBy(by, subject, FABRIC, new Payload.Revocation(key, "test"));
+  }
 
-    public static View view(DecodedRecord... records) {
-        return View.of(List.of(records), ROOT);
-    }
+  public static View view(DecodedRecord... records) {
+    return View.of(List.of(records), ROOT);
+  }
 }

@@ -32,60 +32,60 @@ import org.junit.jupiter.api.Test;
  * measures their duration.
  */
 class ViewScaleTest {
-    private static final int NODES = 10_000;
-    private static final int CHANGES = 200;
+  private static final int NODES = 10_000;
+  private static final int CHANGES = 200;
 
-    @Test
-    void updateOfOneNodeAllocatesFractionOfFullBuild() {
-        var records = new ArrayList<>(List.of(TestRecords.trusted(FIRST)));
-        for (int node = 0; node < NODES; node++) {
-            records.addAll(recordsOf(node, 1));
-        }
-        var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long start = memory.getCurrentThreadAllocatedBytes();
-        var view = View.of(records, ROOT);
-        long fullBuildBytes = memory.getCurrentThreadAllocatedBytes() - start;
-        assertThat(view.grants()).hasSize(NODES);
-
-        start = memory.getCurrentThreadAllocatedBytes();
-        for (int node = 0; node < CHANGES; node++) {
-            view = view.update(Map.<Scope, List<DecodedRecord>>of(scope(node), recordsOf(node, 2)));
-        }
-        long updateBytes = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
-
-        assertThat(updateBytes).isLessThan(fullBuildBytes / 1_000);
+  @Test
+  void updateOfOneNodeAllocatesFractionOfFullBuild() {
+    var records = new ArrayList<>(List.of(TestRecords.trusted(FIRST)));
+    for (int node = 0; node < NODES; node++) {
+      records.addAll(recordsOf(node, 1));
     }
+    var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long start = memory.getCurrentThreadAllocatedBytes();
+    var view = View.of(records, ROOT);
+    long fullBuildBytes = memory.getCurrentThreadAllocatedBytes() - start;
+    assertThat(view.grants()).hasSize(NODES);
 
-    private static List<DecodedRecord> recordsOf(int node, int sequence) {
-        var underlay = IpAddress.of(new byte[] {10, 99, (byte) (node >> 8), (byte) node});
-        var endpoint = new Payload.Endpoint(List.of(underlay), 500, sequence);
-        return List.of(
-                granted(FIRST, node, grant(node)),
-                writtenBy(key(node), node(node), scope(node), sequence, 0, endpoint),
-                writtenBy(
-                        key(0),
-                        node(node),
-                        scope(node),
-                        sequence,
-                        0,
-                        new Payload.ObservedNatEndpoint(underlay, 4500, false)));
+    start = memory.getCurrentThreadAllocatedBytes();
+    for (int node = 0; node < CHANGES; node++) {
+      view = view.update(Map.<Scope, List<DecodedRecord>>of(scope(node), recordsOf(node, 2)));
     }
+    long updateBytes = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
 
-    private static NodeGrant grant(int node) {
-        var template = TestRecords.grant(node, node, 0, node);
-        var pods = new Cidr(Cidr.parse("10.128.0.0/9").address(16L * node), 28);
-        return TestPayloads.grant(
-                template.name(),
-                template.roles(),
-                template.site(),
-                template.zone(),
-                template.region(),
-                Cidr.parse("100.64.0.0/10").address(node),
-                new TreeSet<>(List.of(pods)),
-                template.publicAddresses(),
-                template.communities(),
-                template.backbone(),
-                template.recordKey(),
-                template.ikeKey());
-    }
+    assertThat(updateBytes).isLessThan(fullBuildBytes / 1_000);
+  }
+
+  private static List<DecodedRecord> recordsOf(int node, int sequence) {
+    var underlay = IpAddress.of(new byte[] {10, 99, (byte) (node >> 8), (byte) node});
+    var endpoint = new Payload.Endpoint(List.of(underlay), 500, sequence);
+    return List.of(
+        granted(FIRST, node, grant(node)),
+        writtenBy(key(node), node(node), scope(node), sequence, 0, endpoint),
+        writtenBy(
+            key(0),
+            node(node),
+            scope(node),
+            sequence,
+            0,
+            new Payload.ObservedNatEndpoint(underlay, 4500, false)));
+  }
+
+  private static NodeGrant grant(int node) {
+    var template = TestRecords.grant(node, node, 0, node);
+    var pods = new Cidr(Cidr.parse("10.128.0.0/9").address(16L * node), 28);
+    return TestPayloads.grant(
+        template.name(),
+        template.roles(),
+        template.site(),
+        template.zone(),
+        template.region(),
+        Cidr.parse("100.64.0.0/10").address(node),
+        new TreeSet<>(List.of(pods)),
+        template.publicAddresses(),
+        template.communities(),
+        template.backbone(),
+        template.recordKey(),
+        template.ikeKey());
+  }
 }

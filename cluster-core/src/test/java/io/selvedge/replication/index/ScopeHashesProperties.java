@@ -23,83 +23,79 @@ import org.jspecify.annotations.Nullable;
  * bucket digests reveal every difference.
  */
 class ScopeHashesProperties {
-    @Property(tries = 300)
-    void reassemblesSetSentInPieces(
-            @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
-        var sent = of(now);
-        var received = of(before);
+  @Property(tries = 300)
+  void reassemblesSetSentInPieces(
+      @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
+    var sent = of(now);
+    var received = of(before);
 
-        for (var message : MessageSplitter.interests(sent, null, null)) {
-            var piece = (GossipMessage.ReplicatedScopeList) message;
-            received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
-        }
-
-        assertThat(received).isEqualTo(sent);
-        assertThat(received.digest()).isEqualTo(sent.digest());
-        assertThat(now).allMatch(sent::contains);
-        assertThat(sent.size()).isEqualTo(now.size());
+    for (var message : MessageSplitter.interests(sent, null, null)) {
+      var piece = (GossipMessage.ReplicatedScopeList) message;
+      received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
     }
 
-    @Property(tries = 300)
-    void changedRangeUpdatesOldSetToNewSet(
-            @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
-        var received = of(before);
-        var sent = of(now);
-        var changed = sent.changedSince(received);
+    assertThat(received).isEqualTo(sent);
+    assertThat(received.digest()).isEqualTo(sent.digest());
+    assertThat(now).allMatch(sent::contains);
+    assertThat(sent.size()).isEqualTo(now.size());
+  }
 
-        for (var message : MessageSplitter.interests(sent, changed.after(), changed.upTo())) {
-            var piece = (GossipMessage.ReplicatedScopeList) message;
-            received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
-        }
+  @Property(tries = 300)
+  void changedRangeUpdatesOldSetToNewSet(
+      @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
+    var received = of(before);
+    var sent = of(now);
+    var changed = sent.changedSince(received);
 
-        assertThat(received).isEqualTo(sent);
+    for (var message : MessageSplitter.interests(sent, changed.after(), changed.upTo())) {
+      var piece = (GossipMessage.ReplicatedScopeList) message;
+      received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
     }
 
-    @Property(tries = 300)
-    void bucketsDifferWhereTheirItemsDiffer(
-            @ForAll("hashes") Set<Long> a, @ForAll("hashes") Set<Long> b) {
-        int bits = HashBuckets.bits(Math.max(a.size(), b.size()));
-        var different = new TreeSet<>(a);
-        different.removeAll(b);
-        b.stream().filter(hash -> !a.contains(hash)).forEach(different::add);
+    assertThat(received).isEqualTo(sent);
+  }
 
-        var ranges =
-                HashBuckets.differing(bits, digests(bits, a), 0, Bytes.ofLongs(digests(bits, b)));
+  @Property(tries = 300)
+  void bucketsDifferWhereTheirItemsDiffer(
+      @ForAll("hashes") Set<Long> a, @ForAll("hashes") Set<Long> b) {
+    int bits = HashBuckets.bits(Math.max(a.size(), b.size()));
+    var different = new TreeSet<>(a);
+    different.removeAll(b);
+    b.stream().filter(hash -> !a.contains(hash)).forEach(different::add);
 
-        assertThat(different)
-                .allMatch(hash -> ranges.stream().anyMatch(range -> contains(range, hash)));
-        assertThat(ranges.isEmpty()).isEqualTo(a.equals(b));
-    }
+    var ranges = HashBuckets.differing(bits, digests(bits, a), 0, Bytes.ofLongs(digests(bits, b)));
 
-    @Provide
-    Arbitrary<Set<Long>> hashes() {
-        var extremes = Arbitraries.of(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE));
-        var small = Arbitraries.longs().between(-300, 300).map(i -> i * 0x0100_0000_0000_00ffL);
-        return Arbitraries.frequencyOf(Tuple.of(1, extremes), Tuple.of(9, small))
-                .set()
-                .ofMaxSize(200);
-    }
+    assertThat(different)
+        .allMatch(hash -> ranges.stream().anyMatch(range -> contains(range, hash)));
+    assertThat(ranges.isEmpty()).isEqualTo(a.equals(b));
+  }
 
-    private static long[] digests(int bits, Set<Long> hashes) {
-        var sorted = hashes.stream().sorted(Long::compareUnsigned).toList();
-        return HashBuckets.digests(
-                bits, sorted, hash -> hash, hash -> Bytes.ofLongs(hash).toArray());
-    }
+  @Provide
+  Arbitrary<Set<Long>> hashes() {
+    var extremes = Arbitraries.of(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE));
+    var small = Arbitraries.longs().between(-300, 300).map(i -> i * 0x0100_0000_0000_00ffL);
+    return Arbitraries.frequencyOf(Tuple.of(1, extremes), Tuple.of(9, small)).set().ofMaxSize(200);
+  }
 
-    private static ScopeHashes of(Set<Long> hashes) {
-        return ScopeHashes.read(Bytes.ofLongs(hashes.stream().mapToLong(hash -> hash).toArray()));
-    }
+  private static long[] digests(int bits, Set<Long> hashes) {
+    var sorted = hashes.stream().sorted(Long::compareUnsigned).toList();
+    return HashBuckets.digests(bits, sorted, hash -> hash, hash -> Bytes.ofLongs(hash).toArray());
+  }
 
-    private static ScopeHashes read(GossipMessage.ReplicatedScopeList piece) {
-        return ScopeHashes.read(piece.hashes());
-    }
+  private static ScopeHashes of(Set<Long> hashes) {
+    return ScopeHashes.read(Bytes.ofLongs(hashes.stream().mapToLong(hash -> hash).toArray()));
+  }
 
-    private static @Nullable Long bound(@Nullable Bytes bound) {
-        return bound == null ? null : bound.longAt(0);
-    }
+  private static ScopeHashes read(GossipMessage.ReplicatedScopeList piece) {
+    return ScopeHashes.read(piece.hashes());
+  }
 
-    private static boolean contains(HashBuckets.Range range, long hash) {
-        return (range.after() == null || Long.compareUnsigned(hash, range.after()) > 0)
-                && (range.upTo() == null || Long.compareUnsigned(hash, range.upTo()) <= 0);
-    }
+  private static @Nullable Long bound(@Nullable Bytes bound) {
+    return bound == null ? null : bound.longAt(0);
+  }
+
+  private static boolean contains(HashBuckets.Range range, long hash) {
+    return (range.after() == null || Long.compareUnsigned(hash, range.after()) > 0)
+        && (range.upTo() == null || Long.compareUnsigned(hash, range.upTo()) <= 0);
+  }
 }

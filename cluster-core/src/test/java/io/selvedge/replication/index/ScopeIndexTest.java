@@ -16,36 +16,36 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ScopeIndexTest {
-    private static ScopeIndex index(int size) {
-        var index = new ScopeIndex(new Scope.OfExports("beijing"));
-        var writer = new RecordPublicKey(Bytes.of(new byte[32]));
-        for (int i = 0; i < size; i++) {
-            index.add(new IndexEntry(Bytes.ofLongs(i, 1), Bytes.ofLongs(2, i), writer, 3, 4, 5, 6));
-        }
-        return index;
+  private static ScopeIndex index(int size) {
+    var index = new ScopeIndex(new Scope.OfExports("beijing"));
+    var writer = new RecordPublicKey(Bytes.of(new byte[32]));
+    for (int i = 0; i < size; i++) {
+      index.add(new IndexEntry(Bytes.ofLongs(i, 1), Bytes.ofLongs(2, i), writer, 3, 4, 5, 6));
+    }
+    return index;
+  }
+
+  /** Nodes of other releases compute the digest in this way. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 64, 1_000})
+  void digestIsOneHashOfAllSlotsVersionsAndContents(int size) {
+    var sum = Digests.sha256();
+    for (int i = 0; i < size; i++) {
+      sum.update(Bytes.ofLongs(i, 1, 3, 4, 2, i).toArray());
     }
 
-    /** Nodes of other releases compute the digest in this way. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 64, 1_000})
-    void digestIsOneHashOfAllSlotsVersionsAndContents(int size) {
-        var sum = Digests.sha256();
-        for (int i = 0; i < size; i++) {
-            sum.update(Bytes.ofLongs(i, 1, 3, 4, 2, i).toArray());
-        }
+    assertThat(index(size).digest()).isEqualTo(Sha256.truncated(sum));
+  }
 
-        assertThat(index(size).digest()).isEqualTo(Sha256.truncated(sum));
-    }
+  @Test
+  void digestAllocatesNoMemoryPerRecord() {
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    var index = index(5_000);
+    var _ = index(5_000).digest();
 
-    @Test
-    void digestAllocatesNoMemoryPerRecord() {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        var index = index(5_000);
-        var _ = index(5_000).digest();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    var _ = index.digest();
 
-        long before = threads.getCurrentThreadAllocatedBytes();
-        var _ = index.digest();
-
-        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(20_000);
-    }
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(20_000);
+  }
 }

@@ -37,248 +37,235 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a connector deletes the records of nodes that have been permanently removed. */
 class GarbageRecordFinderTest {
-    private static final Signer ROOT = TestKeys.signer(100);
-    private static final Signer AUTHORITY = TestKeys.signer(101);
-    private static final Signer SECOND = TestKeys.signer(103);
-    private static final Scope FABRIC = new Scope.Fabric();
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Signer ROOT = TestKeys.signer(100);
+  private static final Signer AUTHORITY = TestKeys.signer(101);
+  private static final Signer SECOND = TestKeys.signer(103);
+  private static final Scope FABRIC = new Scope.Fabric();
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-    private final SplittableRandom random = new SplittableRandom(1);
-    private long sequence = 100;
-    private final RecordReplica connector = connector();
+  private final SplittableRandom random = new SplittableRandom(1);
+  private long sequence = 100;
+  private final RecordReplica connector = connector();
 
-    private final List<SignedRecord> baseRecords =
-            List.of(
-                    signed(ROOT, FABRIC, "trust", 0, trust()),
-                    signed(AUTHORITY, FABRIC, "fabric", 0, TestRecords.settings("beijing")),
-                    granted(AUTHORITY, 0, 1),
-                    granted(AUTHORITY, 1, 1));
-    private final SignedRecord grant = granted(AUTHORITY, 2, 1);
-    private final SignedRecord rosterWithGrant = roster(AUTHORITY, 2, 1, grantOf(2));
-    private final SignedRecord endpoint = endpoint(2, 1);
-    private final SignedRecord observation =
-            TestKeys.signer(0)
-                    .sign(
-                            TestRecords.node(2),
-                            TestRecords.scope(2),
-                            new RecordVersion(1, 1),
-                            new Payload.ObservedNatEndpoint(
-                                    IpAddress.parse("10.99.9.9"), 500, true));
-    private final SignedRecord unknown =
-            TestKeys.signer(2)
-                    .sign(
-                            new RecordType(99),
-                            TestRecords.node(2),
-                            TestRecords.scope(2),
-                            new RecordVersion(1, 2),
-                            Bytes.ofHex("00"));
-    private final SignedRecord emptyRoster = roster(AUTHORITY, 2, 2);
+  private final List<SignedRecord> baseRecords =
+      List.of(
+          signed(ROOT, FABRIC, "trust", 0, trust()),
+          signed(AUTHORITY, FABRIC, "fabric", 0, TestRecords.settings("beijing")),
+          granted(AUTHORITY, 0, 1),
+          granted(AUTHORITY, 1, 1));
+  private final SignedRecord grant = granted(AUTHORITY, 2, 1);
+  private final SignedRecord rosterWithGrant = roster(AUTHORITY, 2, 1, grantOf(2));
+  private final SignedRecord endpoint = endpoint(2, 1);
+  private final SignedRecord observation =
+      TestKeys.signer(0)
+          .sign(
+              TestRecords.node(2),
+              TestRecords.scope(2),
+              new RecordVersion(1, 1),
+              new Payload.ObservedNatEndpoint(IpAddress.parse("10.99.9.9"), 500, true));
+  private final SignedRecord unknown =
+      TestKeys.signer(2)
+          .sign(
+              new RecordType(99),
+              TestRecords.node(2),
+              TestRecords.scope(2),
+              new RecordVersion(1, 2),
+              Bytes.ofHex("00"));
+  private final SignedRecord emptyRoster = roster(AUTHORITY, 2, 2);
 
-    @Test
-    void keepsOnlyRosterOfRemovedNode() {
-        receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, observation, unknown));
-        assertThat(connector.records().records(TestRecords.scope(2))).hasSize(5);
+  @Test
+  void keepsOnlyRosterOfRemovedNode() {
+    receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, observation, unknown));
+    assertThat(connector.records().records(TestRecords.scope(2))).hasSize(5);
 
-        var effects = receive(emptyRoster);
+    var effects = receive(emptyRoster);
 
-        assertThat(connector.records().records(TestRecords.scope(2))).containsExactly(emptyRoster);
-        assertThat(deleted(effects))
-                .containsExactlyInAnyOrder(grant, endpoint, observation, unknown);
-        assertThat(connector.records().usage(TestKeys.signer(2).key()).records()).isZero();
+    assertThat(connector.records().records(TestRecords.scope(2))).containsExactly(emptyRoster);
+    assertThat(deleted(effects)).containsExactlyInAnyOrder(grant, endpoint, observation, unknown);
+    assertThat(connector.records().usage(TestKeys.signer(2).key()).records()).isZero();
+  }
+
+  @Test
+  void rejectsAndCountsResentGarbageRecords() {
+    receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
+    assertThat(receive(endpoint(2, 7))).noneMatch(ReplicaEffect.Store.class::isInstance);
+    assertThat(receive(grant)).noneMatch(ReplicaEffect.Store.class::isInstance);
+    assertThat(connector.rejections()).containsEntry(RejectionReason.DELETED, 2L);
+
+    var again = connector.on(new ReplicaInput.RecordsPublished(List.of(grant)), NOW, random);
+    assertThat(again).isEmpty();
+  }
+
+  @Test
+  void acceptsRecordsOfNodeThatIsGrantedAgain() {
+    receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
+    receiveAll(List.of(granted(AUTHORITY, 2, 3)));
+    receiveAll(List.of(endpoint));
+    assertThat(connector.records().records(TestRecords.scope(2))).contains(endpoint);
+    assertThat(connector.view().endpoint(TestRecords.node(2))).isNotNull();
+  }
+
+  @Test
+  void keepsRecordsOfNodeWhoseGrantHasNotArrived() {
+    receiveAll(baseRecords, List.of(endpoint));
+    assertThat(connector.records().records(TestRecords.scope(2))).containsExactly(endpoint);
+    receiveAll(List.of(rosterWithGrant));
+    assertThat(connector.records().records(TestRecords.scope(2))).contains(endpoint);
+  }
+
+  @Test
+  void keepsRevocationAndGrantOfRevokedKey() {
+    var revocation = revocation(AUTHORITY, 2);
+    receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, unknown, observation));
+    receive(revocation);
+
+    assertThat(connector.records().records(FABRIC)).contains(revocation);
+    assertThat(connector.records().records(TestRecords.scope(2)))
+        .containsExactlyInAnyOrder(grant, rosterWithGrant, observation);
+  }
+
+  @Test
+  void keepsSameRecordsForAnyArrivalOrder() {
+    var records =
+        new ArrayList<>(
+            List.of(grant, rosterWithGrant, endpoint, observation, unknown, emptyRoster));
+    records.add(endpoint(2, 2));
+    records.add(
+        TestKeys.signer(2)
+            .sign(
+                TestRecords.node(2),
+                TestRecords.scope(2),
+                new RecordVersion(1, 2),
+                new Payload.Endpoint(List.of(IpAddress.parse("10.99.7.7")), 4500, 1)));
+    records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
+    records.addAll(List.of(granted(SECOND, 3, 1), revocation(SECOND, 3), roster(SECOND, 3, 2)));
+    var digests = new ArrayList<Map<Scope, Bytes>>();
+    for (int seed = 0; seed < 40; seed++) {
+      var node = connector();
+      node.start(baseRecords, NOW, random);
+      var order = new ArrayList<>(records);
+      for (int round = 0; round < 3; round++) {
+        Collections.shuffle(order, new Random(seed * 3L + round));
+        order.forEach(record -> receive(node, record));
+      }
+      var remaining = new TreeMap<Scope, Bytes>();
+      node.records().scopes().forEach(scope -> remaining.put(scope, node.records().digest(scope)));
+      digests.add(remaining);
     }
+    assertThat(digests).containsOnly(digests.getFirst());
+  }
 
-    @Test
-    void rejectsAndCountsResentGarbageRecords() {
-        receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
-        assertThat(receive(endpoint(2, 7))).noneMatch(ReplicaEffect.Store.class::isInstance);
-        assertThat(receive(grant)).noneMatch(ReplicaEffect.Store.class::isInstance);
-        assertThat(connector.rejections()).containsEntry(RejectionReason.DELETED, 2L);
-
-        var again = connector.on(new ReplicaInput.RecordsPublished(List.of(grant)), NOW, random);
-        assertThat(again).isEmpty();
+  @Test
+  void removedNodeStopsPublishing() {
+    var removedNode = node(2);
+    removedNode.start(baseRecords, NOW, random);
+    for (var record : List.of(grant, rosterWithGrant, emptyRoster)) {
+      removedNode.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random);
     }
+    var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+    assertThat(removedNode.on(underlay, NOW, random)).isEmpty();
+    assertThat(removedNode.records().recordsOf(TestKeys.signer(2).key())).isEmpty();
+  }
 
-    @Test
-    void acceptsRecordsOfNodeThatIsGrantedAgain() {
-        receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
-        receiveAll(List.of(granted(AUTHORITY, 2, 3)));
-        receiveAll(List.of(endpoint));
-        assertThat(connector.records().records(TestRecords.scope(2))).contains(endpoint);
-        assertThat(connector.view().endpoint(TestRecords.node(2))).isNotNull();
-    }
-
-    @Test
-    void keepsRecordsOfNodeWhoseGrantHasNotArrived() {
-        receiveAll(baseRecords, List.of(endpoint));
-        assertThat(connector.records().records(TestRecords.scope(2))).containsExactly(endpoint);
-        receiveAll(List.of(rosterWithGrant));
-        assertThat(connector.records().records(TestRecords.scope(2))).contains(endpoint);
-    }
-
-    @Test
-    void keepsRevocationAndGrantOfRevokedKey() {
-        var revocation = revocation(AUTHORITY, 2);
-        receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, unknown, observation));
-        receive(revocation);
-
-        assertThat(connector.records().records(FABRIC)).contains(revocation);
-        assertThat(connector.records().records(TestRecords.scope(2)))
-                .containsExactlyInAnyOrder(grant, rosterWithGrant, observation);
-    }
-
-    @Test
-    void keepsSameRecordsForAnyArrivalOrder() {
-        var records =
-                new ArrayList<>(
-                        List.of(
-                                grant,
-                                rosterWithGrant,
-                                endpoint,
-                                observation,
-                                unknown,
-                                emptyRoster));
-        records.add(endpoint(2, 2));
-        records.add(
-                TestKeys.signer(2)
-                        .sign(
-                                TestRecords.node(2),
-                                TestRecords.scope(2),
-                                new RecordVersion(1, 2),
-                                new Payload.Endpoint(
-                                        List.of(IpAddress.parse("10.99.7.7")), 4500, 1)));
-        records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
-        records.addAll(List.of(granted(SECOND, 3, 1), revocation(SECOND, 3), roster(SECOND, 3, 2)));
-        var digests = new ArrayList<Map<Scope, Bytes>>();
-        for (int seed = 0; seed < 40; seed++) {
-            var node = connector();
-            node.start(baseRecords, NOW, random);
-            var order = new ArrayList<>(records);
-            for (int round = 0; round < 3; round++) {
-                Collections.shuffle(order, new Random(seed * 3L + round));
-                order.forEach(record -> receive(node, record));
-            }
-            var remaining = new TreeMap<Scope, Bytes>();
-            node.records()
-                    .scopes()
-                    .forEach(scope -> remaining.put(scope, node.records().digest(scope)));
-            digests.add(remaining);
+  @SafeVarargs
+  private void receiveAll(Collection<SignedRecord>... batches) {
+    for (var batch : batches) {
+      for (var record : batch) {
+        if (connector.records().size() == 0 || baseRecords.contains(record)) {
+          connector.start(List.of(record), NOW, random);
+        } else {
+          receive(record);
         }
-        assertThat(digests).containsOnly(digests.getFirst());
+      }
     }
+  }
 
-    @Test
-    void removedNodeStopsPublishing() {
-        var removedNode = node(2);
-        removedNode.start(baseRecords, NOW, random);
-        for (var record : List.of(grant, rosterWithGrant, emptyRoster)) {
-            removedNode.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random);
-        }
-        var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
-        assertThat(removedNode.on(underlay, NOW, random)).isEmpty();
-        assertThat(removedNode.records().recordsOf(TestKeys.signer(2).key())).isEmpty();
-    }
+  private List<ReplicaEffect> receive(SignedRecord record) {
+    return receive(connector, record);
+  }
 
-    @SafeVarargs
-    private void receiveAll(Collection<SignedRecord>... batches) {
-        for (var batch : batches) {
-            for (var record : batch) {
-                if (connector.records().size() == 0 || baseRecords.contains(record)) {
-                    connector.start(List.of(record), NOW, random);
-                } else {
-                    receive(record);
-                }
-            }
-        }
-    }
+  private List<ReplicaEffect> receive(RecordReplica node, SignedRecord record) {
+    var push = new GossipMessage.Push(List.of(record.bytes()));
+    var datagram = SignedDatagram.sign(TestKeys.signer(1), push);
+    return node.on(new ReplicaInput.Datagram(TestRecords.address(1), datagram), NOW, random);
+  }
 
-    private List<ReplicaEffect> receive(SignedRecord record) {
-        return receive(connector, record);
-    }
+  private static List<SignedRecord> deleted(List<ReplicaEffect> effects) {
+    return effects.stream()
+        .filter(ReplicaEffect.Delete.class::isInstance)
+        .flatMap(effect -> ((ReplicaEffect.Delete) effect).records().stream())
+        .toList();
+  }
 
-    private List<ReplicaEffect> receive(RecordReplica node, SignedRecord record) {
-        var push = new GossipMessage.Push(List.of(record.bytes()));
-        var datagram = SignedDatagram.sign(TestKeys.signer(1), push);
-        return node.on(new ReplicaInput.Datagram(TestRecords.address(1), datagram), NOW, random);
-    }
+  private static RecordReplica connector() {
+    return node(0);
+  }
 
-    private static List<SignedRecord> deleted(List<ReplicaEffect> effects) {
-        return effects.stream()
-                .filter(ReplicaEffect.Delete.class::isInstance)
-                .flatMap(effect -> ((ReplicaEffect.Delete) effect).records().stream())
-                .toList();
-    }
+  private static RecordReplica node(int number) {
+    return new RecordReplica(
+        new RecordReplica.Identity(TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
+        new IndexedRecordSet(),
+        new RecordVersion(1, 0),
+        (key, bytes, signature) -> true,
+        GossipSettings.DEFAULT);
+  }
 
-    private static RecordReplica connector() {
-        return node(0);
-    }
+  private static Payload.TrustBundle trust() {
 
-    private static RecordReplica node(int number) {
-        return new RecordReplica(
-                new RecordReplica.Identity(
-                        TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
-                new IndexedRecordSet(),
-                new RecordVersion(1, 0),
-                (key, bytes, signature) -> true,
-                GossipSettings.DEFAULT);
-    }
+    return new Payload.TrustBundle(List.of(AUTHORITY.key(), SECOND.key()));
+  }
 
-    private static Payload.TrustBundle trust() {
+  private static Bytes grantOf(int number) {
+    return LiveRecordRosters.hash(RecordType.NODE_GRANT, TestRecords.node(number));
+  }
 
-        return new Payload.TrustBundle(List.of(AUTHORITY.key(), SECOND.key()));
-    }
+  private SignedRecord granted(Signer writer, int number, long publication) {
+    var template = TestRecords.grant(number);
+    return signed(
+        writer,
+        TestRecords.scope(number),
+        TestRecords.node(number).uid(),
+        publication,
+        TestPayloads.grant(
+            template.name(),
+            template.roles(),
+            template.site(),
+            "",
+            "",
+            template.fabricAddress(),
+            template.podCidrs(),
+            List.of(),
+            template.communities(),
+            new TreeSet<>(),
+            TestKeys.signer(number).key(),
+            template.ikeKey()));
+  }
 
-    private static Bytes grantOf(int number) {
-        return LiveRecordRosters.hash(RecordType.NODE_GRANT, TestRecords.node(number));
-    }
+  private static SignedRecord endpoint(int number, long version) {
+    return TestKeys.signer(number)
+        .sign(
+            TestRecords.node(number),
+            TestRecords.scope(number),
+            new RecordVersion(1, version),
+            new Payload.Endpoint(List.of(IpAddress.parse("10.99.3.3")), 500, 1));
+  }
 
-    private SignedRecord granted(Signer writer, int number, long publication) {
-        var template = TestRecords.grant(number);
-        return signed(
-                writer,
-                TestRecords.scope(number),
-                TestRecords.node(number).uid(),
-                publication,
-                TestPayloads.grant(
-                        template.name(),
-                        template.roles(),
-                        template.site(),
-                        "",
-                        "",
-                        template.fabricAddress(),
-                        template.podCidrs(),
-                        List.of(),
-                        template.communities(),
-                        new TreeSet<>(),
-                        TestKeys.signer(number).key(),
-                        template.ikeKey()));
-    }
+  private SignedRecord roster(Signer writer, int number, long publication, Bytes... live) {
+    var payload = new Payload.Roster(publication, 0, 1, new TreeSet<>(List.of(live)));
+    return signed(writer, TestRecords.scope(number), "roster", 0, payload);
+  }
 
-    private static SignedRecord endpoint(int number, long version) {
-        return TestKeys.signer(number)
-                .sign(
-                        TestRecords.node(number),
-                        TestRecords.scope(number),
-                        new RecordVersion(1, version),
-                        new Payload.Endpoint(List.of(IpAddress.parse("10.99.3.3")), 500, 1));
-    }
+  private SignedRecord revocation(Signer writer, int number) {
+    var key = TestKeys.signer(number).key();
+    return signed(writer, FABRIC, "key:" + key.hex(), 0, new Payload.Revocation(key, "lost"));
+  }
 
-    private SignedRecord roster(Signer writer, int number, long publication, Bytes... live) {
-        var payload = new Payload.Roster(publication, 0, 1, new TreeSet<>(List.of(live)));
-        return signed(writer, TestRecords.scope(number), "roster", 0, payload);
-    }
-
-    private SignedRecord revocation(Signer writer, int number) {
-        var key = TestKeys.signer(number).key();
-        return signed(writer, FABRIC, "key:" + key.hex(), 0, new Payload.Revocation(key, "lost"));
-    }
-
-    private SignedRecord signed(
-            Signer writer, Scope scope, String uid, long publication, Payload payload) {
-        var version = new RecordVersion(1, sequence++);
-        var subject = new Subject("beijing", uid);
-        return writer.sign(
-                new RecordHeader(
-                        payload.type(), subject, writer.key(), scope, version, publication),
-                payload);
-    }
+  private SignedRecord signed(
+      Signer writer, Scope scope, String uid, long publication, Payload payload) {
+    var version = new RecordVersion(1, sequence++);
+    var subject = new Subject("beijing", uid);
+    return writer.sign(
+        new RecordHeader(payload.type(), subject, writer.key(), scope, version, publication),
+        payload);
+  }
 }

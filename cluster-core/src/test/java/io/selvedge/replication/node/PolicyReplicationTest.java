@@ -53,464 +53,454 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the replica of edge 1 reads, saves and publishes the records for policies. */
 class PolicyReplicationTest {
-    private static final Signer ROOT = TestKeys.signer(100);
-    private static final Signer FIRST = TestKeys.signer(101);
-    private static final Signer SECOND = TestKeys.signer(102);
-    private static final Signer UNLISTED = TestKeys.signer(103);
-    private static final Subject SELF = TestRecords.node(1);
-    private static final Subject PEER = TestRecords.node(2);
+  private static final Signer ROOT = TestKeys.signer(100);
+  private static final Signer FIRST = TestKeys.signer(101);
+  private static final Signer SECOND = TestKeys.signer(102);
+  private static final Signer UNLISTED = TestKeys.signer(103);
+  private static final Subject SELF = TestRecords.node(1);
+  private static final Subject PEER = TestRecords.node(2);
 
-    private final Random random = new Random(1);
-    private final Map<Bytes, SignedRecord> saved = new HashMap<>();
-    private final List<ReplicaEffect> effects = new ArrayList<>();
-    private RecordReplica replica = replica(new IndexedRecordSet());
-    private TrustedPolicies policies = TrustedPolicies.NONE;
-    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private long sequence;
+  private final Random random = new Random(1);
+  private final Map<Bytes, SignedRecord> saved = new HashMap<>();
+  private final List<ReplicaEffect> effects = new ArrayList<>();
+  private RecordReplica replica = replica(new IndexedRecordSet());
+  private TrustedPolicies policies = TrustedPolicies.NONE;
+  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private long sequence;
 
-    PolicyReplicationTest() {
-        var bundle = new Payload.TrustBundle(List.of(FIRST.key(), SECOND.key()));
-        replica.start(
-                List.of(
-                        inFabric("trust", bundle),
-                        inFabric("fabric", TestRecords.settings("beijing")),
-                        grant(1),
-                        grant(2)),
-                now,
-                random);
+  PolicyReplicationTest() {
+    var bundle = new Payload.TrustBundle(List.of(FIRST.key(), SECOND.key()));
+    replica.start(
+        List.of(
+            inFabric("trust", bundle),
+            inFabric("fabric", TestRecords.settings("beijing")),
+            grant(1),
+            grant(2)),
+        now,
+        random);
+  }
+
+  @Test
+  void usesSnapshotOnlyWhenCompleteInAnyOrder() {
+    var records = snapshot(FIRST, "web", "a", "b", "c");
+    store(records.reversed().subList(0, 3));
+    assertThat(policies.snapshot()).isNull();
+    assertThat(policies.updating()).isTrue();
+    store(records);
+    assertThat(known()).containsOnlyKeys("shop/a", "shop/b", "shop/c");
+
+    for (int round = 0; round < 8; round++) {
+      var before = known();
+      var next = snapshot(FIRST, "app" + round, "a", "b" + round);
+      Collections.shuffle(next, random);
+      for (var record : next) {
+        assertThat(known()).isSameAs(before);
+        store(List.of(record));
+      }
+      assertThat(known().values())
+          .containsExactlyInAnyOrder(
+              allowing("a", "app" + round), allowing("b" + round, "app" + round));
+      assertThat(policies.updating()).isFalse();
+      assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
     }
+  }
 
-    @Test
-    void usesSnapshotOnlyWhenCompleteInAnyOrder() {
-        var records = snapshot(FIRST, "web", "a", "b", "c");
-        store(records.reversed().subList(0, 3));
-        assertThat(policies.snapshot()).isNull();
-        assertThat(policies.updating()).isTrue();
-        store(records);
-        assertThat(known()).containsOnlyKeys("shop/a", "shop/b", "shop/c");
-
-        for (int round = 0; round < 8; round++) {
-            var before = known();
-            var next = snapshot(FIRST, "app" + round, "a", "b" + round);
-            Collections.shuffle(next, random);
-            for (var record : next) {
-                assertThat(known()).isSameAs(before);
-                store(List.of(record));
-            }
-            assertThat(known().values())
-                    .containsExactlyInAnyOrder(
-                            allowing("a", "app" + round), allowing("b" + round, "app" + round));
-            assertThat(policies.updating()).isFalse();
-            assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
-        }
+  @Test
+  void makesProgressWhileBucketsLagTheIndex() {
+    var names = new ArrayList<String>();
+    var lagging = List.<SignedRecord>of();
+    for (int round = 0; round < 20; round++) {
+      names.add("p" + round);
+      var next = snapshot(FIRST, "web", names.toArray(String[]::new));
+      store(List.of(next.removeLast()));
+      store(lagging);
+      lagging = next;
     }
+    assertThat(known()).hasSize(19);
+    assertThat(policies.updating()).isTrue();
 
-    @Test
-    void makesProgressWhileBucketsLagTheIndex() {
-        var names = new ArrayList<String>();
-        var lagging = List.<SignedRecord>of();
-        for (int round = 0; round < 20; round++) {
-            names.add("p" + round);
-            var next = snapshot(FIRST, "web", names.toArray(String[]::new));
-            store(List.of(next.removeLast()));
-            store(lagging);
-            lagging = next;
-        }
-        assertThat(known()).hasSize(19);
-        assertThat(policies.updating()).isTrue();
+    store(lagging);
+    assertThat(known()).hasSize(20);
+    assertThat(policies.updating()).isFalse();
+  }
 
-        store(lagging);
-        assertThat(known()).hasSize(20);
-        assertThat(policies.updating()).isFalse();
+  @Test
+  void followsChangeThatIsRevertedBeforeItsBucketArrives() {
+    store(snapshot(FIRST, "web", "a"));
+    var changed = snapshot(FIRST, "db", "a", "b");
+    var reverted = snapshot(FIRST, "web", "a", "c");
+    store(List.of(bucketOf("a", changed), changed.getLast()));
+    store(List.of(bucketOf("a", reverted), reverted.getLast()));
+    store(List.of(bucketOf("b", changed)));
+    assertThat(known().values())
+        .containsExactlyInAnyOrder(allowing("a", "db"), allowing("b", "db"));
+
+    store(List.of(bucketOf("c", reverted)));
+    assertThat(known().values())
+        .containsExactlyInAnyOrder(allowing("a", "web"), allowing("c", "web"));
+  }
+
+  @Test
+  void readsAndSavesOnlyChangedBucket() {
+    store(snapshot(FIRST, "web", "a", "b"));
+    var before = known();
+    store(snapshot(FIRST, "web", "a", "b", "c"));
+
+    assertThat(BucketedMap.changedKeys(before, known())).containsExactly("shop/c");
+    assertThat(known().get("shop/a")).isSameAs(before.get("shop/a"));
+    assertThat(effects)
+        .filteredOn(ReplicaEffect.SavePolicySnapshot.class::isInstance)
+        .singleElement()
+        .matches(save -> ((ReplicaEffect.SavePolicySnapshot) save).added().size() == 2);
+  }
+
+  @Test
+  void lastCompleteSnapshotSurvivesRebootDuringUpdate() {
+    store(snapshot(FIRST, "web", "a", "b"));
+    var before = known();
+    var next = snapshot(FIRST, "db", "a", "b");
+    store(next.subList(1, 3));
+
+    reboot(new IndexedRecordSet(replica.records().records()));
+    assertThat(known()).isEqualTo(before);
+    assertThat(policies.updating()).isTrue();
+    store(next);
+    assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
+  }
+
+  @Test
+  void savesSnapshotBeforeUsingItOnlyIfTheRecordStoreCannotProvideIt() {
+    store(snapshot(FIRST, "web", "a", "b"));
+    assertThat(policyEffects()).containsExactly("PoliciesUpdated", "SavePolicySnapshot");
+
+    var second = snapshot(FIRST, "db", "a", "b");
+    store(List.of(bucketOf("a", second), second.getLast()));
+    store(List.of(bucketOf("a", snapshot(FIRST, "cache", "a", "b"))));
+    store(List.of(bucketOf("b", second)));
+
+    assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
+    assertThat(policyEffects()).containsExactly("SavePolicySnapshot", "PoliciesUpdated");
+  }
+
+  @Test
+  void olderSnapshotDoesNotReplaceSavedSnapshot() {
+    store(snapshot(FIRST, "web"));
+    var enrollment = new IndexedRecordSet(replica.records().records());
+    store(snapshot(FIRST, "web", "a"));
+
+    reboot(enrollment);
+    assertThat(known()).containsOnlyKeys("shop/a");
+  }
+
+  @Test
+  void revokedAuthoritysSnapshotStaysUntilNextIsComplete() {
+    store(snapshot(FIRST, "web", "a", "b"));
+    store(nodePods(FIRST, 3));
+    store(List.of(inFabric("key:" + FIRST.key().hex(), new Payload.Revocation(FIRST.key(), ""))));
+    assertThat(replica.records().recordsOf(FIRST.key())).isEmpty();
+    assertThat(policies.nodePods()).containsKey(PEER);
+
+    var next = snapshot(SECOND, "web", "a", "c");
+    store(next.subList(1, 3));
+    reboot(new IndexedRecordSet(replica.records().records()));
+    assertThat(known()).containsOnlyKeys("shop/a", "shop/b");
+    store(next);
+    assertThat(known()).containsOnlyKeys("shop/a", "shop/c");
+    assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
+  }
+
+  @Test
+  void ignoresWritersWithoutTheRight() {
+    for (var writer : List.of(UNLISTED, TestKeys.signer(2))) {
+      store(snapshot(writer, "web", "a"));
+      store(nodePods(writer, 1));
     }
+    store(List.of(sign(TestKeys.signer(2), new Scope.OfNode(SELF), SELF, addresses(1, 0))));
+    assertThat(policies).isEqualTo(TrustedPolicies.NONE);
 
-    @Test
-    void followsChangeThatIsRevertedBeforeItsBucketArrives() {
-        store(snapshot(FIRST, "web", "a"));
-        var changed = snapshot(FIRST, "db", "a", "b");
-        var reverted = snapshot(FIRST, "web", "a", "c");
-        store(List.of(bucketOf("a", changed), changed.getLast()));
-        store(List.of(bucketOf("a", reverted), reverted.getLast()));
-        store(List.of(bucketOf("b", changed)));
-        assertThat(known().values())
-                .containsExactlyInAnyOrder(allowing("a", "db"), allowing("b", "db"));
+    store(List.of(snapshot(FIRST, "web", "a").getLast()));
+    assertThat(policies.snapshot()).as("the buckets are from other writers").isNull();
+  }
 
-        store(List.of(bucketOf("c", reverted)));
-        assertThat(known().values())
-                .containsExactlyInAnyOrder(allowing("a", "web"), allowing("c", "web"));
+  @Test
+  void joinsPolicyThatIsLargerThanARecord() {
+    var peers = new ArrayList<Peer>();
+    for (int i = 0; i < 4_000; i++) {
+      var cidr = new Cidr(Cidr.parse("10.0.0.0/8").address(i), 32);
+      peers.add(new Peer.CidrPeer(cidr, new TreeSet<>()));
     }
+    var large = policy("large", Direction.EGRESS, peers, List.of());
+    store(snapshot(FIRST, List.of(large)));
 
-    @Test
-    void readsAndSavesOnlyChangedBucket() {
-        store(snapshot(FIRST, "web", "a", "b"));
-        var before = known();
-        store(snapshot(FIRST, "web", "a", "b", "c"));
+    assertThat(known().values()).containsExactly(large);
+  }
 
-        assertThat(BucketedMap.changedKeys(before, known())).containsExactly("shop/c");
-        assertThat(known().get("shop/a")).isSameAs(before.get("shop/a"));
-        assertThat(effects)
-                .filteredOn(ReplicaEffect.SavePolicySnapshot.class::isInstance)
-                .singleElement()
-                .matches(save -> ((ReplicaEffect.SavePolicySnapshot) save).added().size() == 2);
+  @Test
+  void replacesNodePodsOnlyWhenAllPartsHaveArrived() {
+    store(nodePods(FIRST, 2));
+    var parts = nodePods(FIRST, 250);
+    assertThat(parts).hasSizeGreaterThan(1);
+
+    store(parts.subList(0, 1));
+    assertThat(peerPods()).hasSize(2);
+    store(parts);
+    assertThat(peerPods()).hasSize(250);
+    store(nodePods(FIRST, 0));
+    assertThat(peerPods()).isEmpty();
+  }
+
+  @Test
+  void recordsStayOutOfViewAndAreDeletedWithTheirNode() {
+    var scope = new Scope.OfNode(PEER);
+    var records = snapshot(FIRST, "web", "a");
+    records.addAll(nodePods(FIRST, 250));
+    records.add(sign(TestKeys.signer(2), scope, PEER, addresses(1, 0)));
+    store(records);
+    assertThat(effects)
+        .noneMatch(ReplicaEffect.ViewUpdated.class::isInstance)
+        .anyMatch(ReplicaEffect.PoliciesUpdated.class::isInstance);
+    assertThat(records).noneMatch(record -> record.scope().spansClusters());
+
+    var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, PEER);
+    store(List.of(sign(ROOT, scope, PEER, roster(1, Set.of(grant)))));
+    assertThat(replica.view().stored(scope)).noneMatch(each -> each.header().type().isPolicy());
+    assertThat(peerPods()).hasSize(250);
+    assertThat(policies.podAddresses()).containsOnlyKeys(PEER);
+
+    store(List.of(sign(ROOT, scope, PEER, roster(2, Set.of()))));
+    assertThat(policies.nodePods()).isEmpty();
+    assertThat(policies.podAddresses()).isEmpty();
+    assertThat(replica.records().records(scope)).noneMatch(each -> each.header().type().isPolicy());
+  }
+
+  @Test
+  void splitsAddressesAndRewritesOnePartForOnePod() {
+    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    assertThat(written()).isGreaterThan(1);
+    assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(250, 0).entries());
+
+    reboot(new IndexedRecordSet(replica.records().records()));
+    assertThat(ownAddresses()).hasSize(250);
+    on(new ReplicaInput.LocalRecordChanged(addresses(250, 1)));
+    assertThat(written()).isEqualTo(1);
+    on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
+    assertThat(ownAddresses()).isEmpty();
+  }
+
+  @Test
+  void signsNothingForUnchangedAddressesAfterReboot() {
+    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    reboot(new IndexedRecordSet(replica.records().records()));
+    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+
+    assertThat(written()).isZero();
+  }
+
+  @Test
+  void withdrawnAddressesAreAbsentUntilNodeReportsAgain() {
+    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
+    assertThat(policies.podAddresses()).doesNotContainKey(SELF);
+
+    reboot(new IndexedRecordSet(replica.records().records()));
+    assertThat(policies.podAddresses()).doesNotContainKey(SELF);
+    on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
+    assertThat(ownAddresses()).isEmpty();
+  }
+
+  @Test
+  void combinesAddressChangesWithinHalfOfTheNodesRate() {
+    long records = 0;
+    for (int change = 1; change <= 200; change++) {
+      now = now.plusMillis(50);
+      on(new ReplicaInput.LocalRecordChanged(addresses(3, change)));
+      records += written();
     }
+    var quota = RecordQuota.NODE.rate();
+    assertThat(2 * records).isLessThanOrEqualTo((quota.burst() + 10L * quota.tokens()) / 2);
 
-    @Test
-    void lastCompleteSnapshotSurvivesRebootDuringUpdate() {
-        store(snapshot(FIRST, "web", "a", "b"));
-        var before = known();
-        var next = snapshot(FIRST, "db", "a", "b");
-        store(next.subList(1, 3));
+    now = now.plusSeconds(1);
+    on(new ReplicaInput.Tick());
+    assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(3, 200).entries());
+  }
 
-        reboot(new IndexedRecordSet(replica.records().records()));
-        assertThat(known()).isEqualTo(before);
-        assertThat(policies.updating()).isTrue();
-        store(next);
-        assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
-    }
-
-    @Test
-    void savesSnapshotBeforeUsingItOnlyIfTheRecordStoreCannotProvideIt() {
-        store(snapshot(FIRST, "web", "a", "b"));
-        assertThat(policyEffects()).containsExactly("PoliciesUpdated", "SavePolicySnapshot");
-
-        var second = snapshot(FIRST, "db", "a", "b");
-        store(List.of(bucketOf("a", second), second.getLast()));
-        store(List.of(bucketOf("a", snapshot(FIRST, "cache", "a", "b"))));
-        store(List.of(bucketOf("b", second)));
-
-        assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
-        assertThat(policyEffects()).containsExactly("SavePolicySnapshot", "PoliciesUpdated");
-    }
-
-    @Test
-    void olderSnapshotDoesNotReplaceSavedSnapshot() {
-        store(snapshot(FIRST, "web"));
-        var enrollment = new IndexedRecordSet(replica.records().records());
-        store(snapshot(FIRST, "web", "a"));
-
-        reboot(enrollment);
-        assertThat(known()).containsOnlyKeys("shop/a");
-    }
-
-    @Test
-    void revokedAuthoritysSnapshotStaysUntilNextIsComplete() {
-        store(snapshot(FIRST, "web", "a", "b"));
-        store(nodePods(FIRST, 3));
-        store(
-                List.of(
-                        inFabric(
-                                "key:" + FIRST.key().hex(),
-                                new Payload.Revocation(FIRST.key(), ""))));
-        assertThat(replica.records().recordsOf(FIRST.key())).isEmpty();
-        assertThat(policies.nodePods()).containsKey(PEER);
-
-        var next = snapshot(SECOND, "web", "a", "c");
-        store(next.subList(1, 3));
-        reboot(new IndexedRecordSet(replica.records().records()));
-        assertThat(known()).containsOnlyKeys("shop/a", "shop/b");
-        store(next);
-        assertThat(known()).containsOnlyKeys("shop/a", "shop/c");
-        assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
-    }
-
-    @Test
-    void ignoresWritersWithoutTheRight() {
-        for (var writer : List.of(UNLISTED, TestKeys.signer(2))) {
-            store(snapshot(writer, "web", "a"));
-            store(nodePods(writer, 1));
-        }
-        store(List.of(sign(TestKeys.signer(2), new Scope.OfNode(SELF), SELF, addresses(1, 0))));
-        assertThat(policies).isEqualTo(TrustedPolicies.NONE);
-
-        store(List.of(snapshot(FIRST, "web", "a").getLast()));
-        assertThat(policies.snapshot()).as("the buckets are from other writers").isNull();
-    }
-
-    @Test
-    void joinsPolicyThatIsLargerThanARecord() {
-        var peers = new ArrayList<Peer>();
-        for (int i = 0; i < 4_000; i++) {
-            var cidr = new Cidr(Cidr.parse("10.0.0.0/8").address(i), 32);
-            peers.add(new Peer.CidrPeer(cidr, new TreeSet<>()));
-        }
-        var large = policy("large", Direction.EGRESS, peers, List.of());
-        store(snapshot(FIRST, List.of(large)));
-
-        assertThat(known().values()).containsExactly(large);
-    }
-
-    @Test
-    void replacesNodePodsOnlyWhenAllPartsHaveArrived() {
-        store(nodePods(FIRST, 2));
-        var parts = nodePods(FIRST, 250);
-        assertThat(parts).hasSizeGreaterThan(1);
-
-        store(parts.subList(0, 1));
-        assertThat(peerPods()).hasSize(2);
-        store(parts);
-        assertThat(peerPods()).hasSize(250);
-        store(nodePods(FIRST, 0));
-        assertThat(peerPods()).isEmpty();
-    }
-
-    @Test
-    void recordsStayOutOfViewAndAreDeletedWithTheirNode() {
-        var scope = new Scope.OfNode(PEER);
-        var records = snapshot(FIRST, "web", "a");
-        records.addAll(nodePods(FIRST, 250));
-        records.add(sign(TestKeys.signer(2), scope, PEER, addresses(1, 0)));
-        store(records);
-        assertThat(effects)
-                .noneMatch(ReplicaEffect.ViewUpdated.class::isInstance)
-                .anyMatch(ReplicaEffect.PoliciesUpdated.class::isInstance);
-        assertThat(records).noneMatch(record -> record.scope().spansClusters());
-
-        var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, PEER);
-        store(List.of(sign(ROOT, scope, PEER, roster(1, Set.of(grant)))));
-        assertThat(replica.view().stored(scope)).noneMatch(each -> each.header().type().isPolicy());
-        assertThat(peerPods()).hasSize(250);
-        assertThat(policies.podAddresses()).containsOnlyKeys(PEER);
-
-        store(List.of(sign(ROOT, scope, PEER, roster(2, Set.of()))));
-        assertThat(policies.nodePods()).isEmpty();
-        assertThat(policies.podAddresses()).isEmpty();
-        assertThat(replica.records().records(scope))
-                .noneMatch(each -> each.header().type().isPolicy());
-    }
-
-    @Test
-    void splitsAddressesAndRewritesOnePartForOnePod() {
-        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-        assertThat(written()).isGreaterThan(1);
-        assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(250, 0).entries());
-
-        reboot(new IndexedRecordSet(replica.records().records()));
-        assertThat(ownAddresses()).hasSize(250);
-        on(new ReplicaInput.LocalRecordChanged(addresses(250, 1)));
-        assertThat(written()).isEqualTo(1);
-        on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
-        assertThat(ownAddresses()).isEmpty();
-    }
-
-    @Test
-    void signsNothingForUnchangedAddressesAfterReboot() {
-        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-        reboot(new IndexedRecordSet(replica.records().records()));
-        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-
-        assertThat(written()).isZero();
-    }
-
-    @Test
-    void withdrawnAddressesAreAbsentUntilNodeReportsAgain() {
-        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-        on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
-        assertThat(policies.podAddresses()).doesNotContainKey(SELF);
-
-        reboot(new IndexedRecordSet(replica.records().records()));
-        assertThat(policies.podAddresses()).doesNotContainKey(SELF);
-        on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
-        assertThat(ownAddresses()).isEmpty();
-    }
-
-    @Test
-    void combinesAddressChangesWithinHalfOfTheNodesRate() {
-        long records = 0;
-        for (int change = 1; change <= 200; change++) {
-            now = now.plusMillis(50);
-            on(new ReplicaInput.LocalRecordChanged(addresses(3, change)));
-            records += written();
-        }
-        var quota = RecordQuota.NODE.rate();
-        assertThat(2 * records).isLessThanOrEqualTo((quota.burst() + 10L * quota.tokens()) / 2);
-
-        now = now.plusSeconds(1);
+  @Test
+  void publishesEachAddressWithinOneSecondWhileManyPodsRestart() {
+    var entries = new ArrayList<>(addresses(100, 0).entries());
+    on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+    var random = new Random(1);
+    var waitingSince = new HashMap<PodAddresses.Entry, Integer>();
+    int restarted = 0;
+    for (int millis = 0; restarted < 100 || !waitingSince.isEmpty(); millis += 100) {
+      now = now.plusMillis(100);
+      if (millis % 500 == 0) {
         on(new ReplicaInput.Tick());
-        assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(3, 200).entries());
-    }
-
-    @Test
-    void publishesEachAddressWithinOneSecondWhileManyPodsRestart() {
-        var entries = new ArrayList<>(addresses(100, 0).entries());
+      }
+      if (restarted < 100 && random.nextInt(8) == 0) {
+        var old = entries.get(restarted);
+        var moved =
+            new PodAddresses.Entry(old.pod(), old.uid(), pod(300 + restarted, "").addresses());
+        entries.set(restarted++, moved);
+        waitingSince.put(moved, millis);
         on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
-        var random = new Random(1);
-        var waitingSince = new HashMap<PodAddresses.Entry, Integer>();
-        int restarted = 0;
-        for (int millis = 0; restarted < 100 || !waitingSince.isEmpty(); millis += 100) {
-            now = now.plusMillis(100);
-            if (millis % 500 == 0) {
-                on(new ReplicaInput.Tick());
-            }
-            if (restarted < 100 && random.nextInt(8) == 0) {
-                var old = entries.get(restarted);
-                var moved =
-                        new PodAddresses.Entry(
-                                old.pod(), old.uid(), pod(300 + restarted, "").addresses());
-                entries.set(restarted++, moved);
-                waitingSince.put(moved, millis);
-                on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
-            }
-            ownAddresses().forEach(waitingSince::remove);
-            for (int since : waitingSince.values()) {
-                assertThat(millis - since).isLessThan(1_000);
-            }
-        }
+      }
+      ownAddresses().forEach(waitingSince::remove);
+      for (int since : waitingSince.values()) {
+        assertThat(millis - since).isLessThan(1_000);
+      }
     }
+  }
 
-    @Test
-    void skipsAndReportsAddressesThatCannotBeEncoded() {
-        var entries = new ArrayList<>(addresses(1, 0).entries());
-        entries.add(new PodAddresses.Entry("x".repeat(400), "", List.of()));
-        on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+  @Test
+  void skipsAndReportsAddressesThatCannotBeEncoded() {
+    var entries = new ArrayList<>(addresses(1, 0).entries());
+    entries.add(new PodAddresses.Entry("x".repeat(400), "", List.of()));
+    on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
 
-        assertThat(ownAddresses()).isEqualTo(addresses(1, 0).entries());
-        assertThat(effects).anyMatch(ReplicaEffect.Rejected.class::isInstance);
+    assertThat(ownAddresses()).isEqualTo(addresses(1, 0).entries());
+    assertThat(effects).anyMatch(ReplicaEffect.Rejected.class::isInstance);
+  }
+
+  /** Returns the addresses of some pods, of which the first has restarted a number of times. */
+  private static PodAddresses addresses(int count, int restarts) {
+    return new PodAddresses(
+        IntStream.range(0, count)
+            .mapToObj(i ->
+                new PodAddresses.Entry(
+                    pod(i, "").id(),
+                    pod(i, "").uid(),
+                    pod(i == 0 ? 300 + restarts : i, "").addresses()))
+            .toList());
+  }
+
+  private static SignedRecord bucketOf(String policy, List<SignedRecord> snapshot) {
+    var bucket =
+        new PolicySnapshotBucket(PolicySnapshotBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
+    return snapshot.stream()
+        .filter(each -> each.header().subject().equals(bucket.subject("beijing")))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static Payload roster(long publication, Set<Bytes> live) {
+    return new Payload.Roster(publication, 0, 1, new TreeSet<>(live));
+  }
+
+  private List<String> policyEffects() {
+    return effects.stream()
+        .map(effect -> effect.getClass().getSimpleName())
+        .filter(name -> name.contains("Polic"))
+        .toList();
+  }
+
+  private long written() {
+    return effects.stream()
+        .flatMap(each ->
+            each instanceof ReplicaEffect.Store(var records) ? records.stream() : Stream.empty())
+        .count();
+  }
+
+  private Map<String, NetworkPolicy> known() {
+    return Objects.requireNonNull(policies.snapshot()).policies();
+  }
+
+  private Map<String, PodIdentity> peerPods() {
+    return Objects.requireNonNull(policies.nodePods().get(PEER)).pods();
+  }
+
+  private List<PodAddresses.Entry> ownAddresses() {
+    return Objects.requireNonNull(policies.podAddresses().get(SELF)).entries();
+  }
+
+  private List<SignedRecord> snapshot(Signer writer, String app, String... names) {
+    return snapshot(writer, Stream.of(names).map(name -> allowing(name, app)).toList());
+  }
+
+  /** Returns the buckets of a snapshot, followed by its index. */
+  private List<SignedRecord> snapshot(Signer writer, List<NetworkPolicy> all) {
+    var packed = new PolicyRecordPacker().pack(intent(all, List.of()), Set.of());
+    var records = new ArrayList<SignedRecord>();
+    for (var bucket : packed.buckets().values()) {
+      records.add(sign(writer, bucket.scope(), bucket.subject("beijing"), bucket));
     }
+    records.add(
+        sign(
+            writer,
+            PolicySnapshotIndex.SCOPE,
+            PolicySnapshotIndex.subject("beijing"),
+            packed.index()));
+    return records;
+  }
 
-    /** Returns the addresses of some pods, of which the first has restarted a number of times. */
-    private static PodAddresses addresses(int count, int restarts) {
-        return new PodAddresses(
-                IntStream.range(0, count)
-                        .mapToObj(i ->
-                                new PodAddresses.Entry(
-                                        pod(i, "").id(),
-                                        pod(i, "").uid(),
-                                        pod(i == 0 ? 300 + restarts : i, "").addresses()))
-                        .toList());
-    }
+  private List<SignedRecord> nodePods(Signer writer, int count) {
+    var pods = byId(IntStream.range(0, count).mapToObj(i -> pod(i, "web")).toList());
+    return PolicyRecordPacker.nodePods(pods, _ -> {}).stream()
+        .map(part -> sign(writer, new Scope.OfNode(PEER), part.subject(PEER), part))
+        .toList();
+  }
 
-    private static SignedRecord bucketOf(String policy, List<SignedRecord> snapshot) {
-        var bucket =
-                new PolicySnapshotBucket(
-                        PolicySnapshotBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
-        return snapshot.stream()
-                .filter(each -> each.header().subject().equals(bucket.subject("beijing")))
-                .findFirst()
-                .orElseThrow();
-    }
+  private SignedRecord grant(int number) {
+    var template = TestRecords.grant(number);
+    var grant =
+        TestPayloads.grant(
+            template.name(),
+            template.roles(),
+            template.site(),
+            "",
+            "",
+            template.fabricAddress(),
+            template.podCidrs(),
+            List.of(),
+            new TreeSet<>(),
+            new TreeSet<>(),
+            TestKeys.signer(number).key(),
+            template.ikeKey());
+    var version = new RecordVersion(1, ++sequence);
+    var node = TestRecords.node(number);
+    return ROOT.sign(
+        new RecordHeader(grant.type(), node, ROOT.key(), new Scope.OfNode(node), version, 1),
+        grant);
+  }
 
-    private static Payload roster(long publication, Set<Bytes> live) {
-        return new Payload.Roster(publication, 0, 1, new TreeSet<>(live));
-    }
+  private SignedRecord inFabric(String uid, Payload payload) {
+    return sign(ROOT, new Scope.Fabric(), new Subject("beijing", uid), payload);
+  }
 
-    private List<String> policyEffects() {
-        return effects.stream()
-                .map(effect -> effect.getClass().getSimpleName())
-                .filter(name -> name.contains("Polic"))
-                .toList();
-    }
+  private SignedRecord sign(Signer writer, Scope scope, Subject subject, Payload payload) {
+    return writer.sign(subject, scope, new RecordVersion(1, ++sequence), payload);
+  }
 
-    private long written() {
-        return effects.stream()
-                .flatMap(each ->
-                        each instanceof ReplicaEffect.Store(var records)
-                                ? records.stream()
-                                : Stream.empty())
-                .count();
-    }
+  private void store(List<SignedRecord> records) {
+    on(new ReplicaInput.RecordsPublished(records));
+  }
 
-    private Map<String, NetworkPolicy> known() {
-        return Objects.requireNonNull(policies.snapshot()).policies();
+  private void on(ReplicaInput input) {
+    effects.clear();
+    effects.addAll(replica.on(input, now, random));
+    for (var effect : effects) {
+      if (effect instanceof ReplicaEffect.PoliciesUpdated(var updated)) {
+        policies = updated;
+      } else if (effect instanceof ReplicaEffect.SavePolicySnapshot(var added, var removed)) {
+        added.forEach(record -> saved.put(record.hash(), record));
+        removed.forEach(saved::remove);
+      }
     }
+  }
 
-    private Map<String, PodIdentity> peerPods() {
-        return Objects.requireNonNull(policies.nodePods().get(PEER)).pods();
-    }
+  private void reboot(IndexedRecordSet stored) {
+    policies = TrustedPolicies.NONE;
+    replica = replica(stored);
+    replica.restorePolicySnapshot(List.copyOf(saved.values()));
+    replica.start(List.of(), now, random);
+    on(new ReplicaInput.Tick());
+  }
 
-    private List<PodAddresses.Entry> ownAddresses() {
-        return Objects.requireNonNull(policies.podAddresses().get(SELF)).entries();
-    }
-
-    private List<SignedRecord> snapshot(Signer writer, String app, String... names) {
-        return snapshot(writer, Stream.of(names).map(name -> allowing(name, app)).toList());
-    }
-
-    /** Returns the buckets of a snapshot, followed by its index. */
-    private List<SignedRecord> snapshot(Signer writer, List<NetworkPolicy> all) {
-        var packed = new PolicyRecordPacker().pack(intent(all, List.of()), Set.of());
-        var records = new ArrayList<SignedRecord>();
-        for (var bucket : packed.buckets().values()) {
-            records.add(sign(writer, bucket.scope(), bucket.subject("beijing"), bucket));
-        }
-        records.add(
-                sign(
-                        writer,
-                        PolicySnapshotIndex.SCOPE,
-                        PolicySnapshotIndex.subject("beijing"),
-                        packed.index()));
-        return records;
-    }
-
-    private List<SignedRecord> nodePods(Signer writer, int count) {
-        var pods = byId(IntStream.range(0, count).mapToObj(i -> pod(i, "web")).toList());
-        return PolicyRecordPacker.nodePods(pods, _ -> {}).stream()
-                .map(part -> sign(writer, new Scope.OfNode(PEER), part.subject(PEER), part))
-                .toList();
-    }
-
-    private SignedRecord grant(int number) {
-        var template = TestRecords.grant(number);
-        var grant =
-                TestPayloads.grant(
-                        template.name(),
-                        template.roles(),
-                        template.site(),
-                        "",
-                        "",
-                        template.fabricAddress(),
-                        template.podCidrs(),
-                        List.of(),
-                        new TreeSet<>(),
-                        new TreeSet<>(),
-                        TestKeys.signer(number).key(),
-                        template.ikeKey());
-        var version = new RecordVersion(1, ++sequence);
-        var node = TestRecords.node(number);
-        return ROOT.sign(
-                new RecordHeader(
-                        grant.type(), node, ROOT.key(), new Scope.OfNode(node), version, 1),
-                grant);
-    }
-
-    private SignedRecord inFabric(String uid, Payload payload) {
-        return sign(ROOT, new Scope.Fabric(), new Subject("beijing", uid), payload);
-    }
-
-    private SignedRecord sign(Signer writer, Scope scope, Subject subject, Payload payload) {
-        return writer.sign(subject, scope, new RecordVersion(1, ++sequence), payload);
-    }
-
-    private void store(List<SignedRecord> records) {
-        on(new ReplicaInput.RecordsPublished(records));
-    }
-
-    private void on(ReplicaInput input) {
-        effects.clear();
-        effects.addAll(replica.on(input, now, random));
-        for (var effect : effects) {
-            if (effect instanceof ReplicaEffect.PoliciesUpdated(var updated)) {
-                policies = updated;
-            } else if (effect instanceof ReplicaEffect.SavePolicySnapshot(var added, var removed)) {
-                added.forEach(record -> saved.put(record.hash(), record));
-                removed.forEach(saved::remove);
-            }
-        }
-    }
-
-    private void reboot(IndexedRecordSet stored) {
-        policies = TrustedPolicies.NONE;
-        replica = replica(stored);
-        replica.restorePolicySnapshot(List.copyOf(saved.values()));
-        replica.start(List.of(), now, random);
-        on(new ReplicaInput.Tick());
-    }
-
-    private static RecordReplica replica(IndexedRecordSet stored) {
-        return new RecordReplica(
-                new RecordReplica.Identity(SELF, TestKeys.signer(1), ROOT.key()),
-                stored,
-                new RecordVersion(1, 0),
-                new RecordVerifier(),
-                GossipSettings.DEFAULT);
-    }
+  private static RecordReplica replica(IndexedRecordSet stored) {
+    return new RecordReplica(
+        new RecordReplica.Identity(SELF, TestKeys.signer(1), ROOT.key()),
+        stored,
+        new RecordVersion(1, 0),
+        new RecordVerifier(),
+        GossipSettings.DEFAULT);
+  }
 }

@@ -29,135 +29,131 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SignedRecordTest {
-    private static final RecordSigner SIGNER = TestKeys.signer(1);
-    private static final Subject EDGE1 = new Subject("beijing", "edge1");
-    private static final Scope FABRIC = new Scope.Fabric();
-    private static final RecordVersion VERSION = new RecordVersion(0, 1);
-    private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, 1);
+  private static final RecordSigner SIGNER = TestKeys.signer(1);
+  private static final Subject EDGE1 = new Subject("beijing", "edge1");
+  private static final Scope FABRIC = new Scope.Fabric();
+  private static final RecordVersion VERSION = new RecordVersion(0, 1);
+  private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, 1);
 
-    private final RecordVerifier verifier = new RecordVerifier();
+  private final RecordVerifier verifier = new RecordVerifier();
 
-    @Test
-    void verifiesRecordWithWriterKey() throws MalformedRecordException {
-        var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
+  @Test
+  void verifiesRecordWithWriterKey() throws MalformedRecordException {
+    var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
 
-        assertThat(verifier.test(SignedRecord.parse(record.bytes()))).isTrue();
-        assertThat(record.decode()).contains(new DecodedRecord(record.header(), ENDPOINT));
+    assertThat(verifier.test(SignedRecord.parse(record.bytes()))).isTrue();
+    assertThat(record.decode()).contains(new DecodedRecord(record.header(), ENDPOINT));
+  }
+
+  @Test
+  void rejectsAnyModifiedByte() {
+    byte[] bytes = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).bytes().toArray();
+    for (int i = 0; i < bytes.length; i++) {
+      byte[] changed = bytes.clone();
+      changed[i] ^= 1;
+      assertThat(verifies(changed)).as("byte %d", i).isFalse();
+    }
+  }
+
+  @Test
+  void rejectsKeyThatIsNotCurvePoint() {
+    var invalidKey = new RecordPublicKey(Bytes.ofHex("ff".repeat(32)));
+
+    assertThat(verifier.verify(invalidKey, Bytes.EMPTY, Bytes.of(new byte[64]))).isFalse();
+  }
+
+  @Test
+  void storesUnknownTypeWithoutDecodingIt() throws MalformedRecordException {
+    var payload = Bytes.ofHex("0a0b0c");
+    var record = SIGNER.sign(new RecordType(99), EDGE1, FABRIC, VERSION, payload);
+
+    var read = SignedRecord.parse(record.bytes());
+
+    assertThat(read.bytes()).isEqualTo(record.bytes());
+    assertThat(read.decode()).isEmpty();
+    assertThat(new IndexedRecordSet(List.of(read)).records()).containsExactly(record);
+    assertThat(new IndexedRecordSet(List.of(read)).decoded()).isEmpty();
+  }
+
+  @Test
+  void doesNotSignInvalidPayload() {
+    var outOfRange = new Payload.Endpoint(List.of(), 0, 1);
+    var crowd =
+        IntStream.range(0, 2_000).mapToObj(i -> new Subject("beijing", "node" + i)).toList();
+    var tooLarge = new Payload.Community("crowd", new TreeSet<>(crowd));
+
+    assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, outOfRange))
+        .hasMessageContaining("a value that the wire format does not support");
+    assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, tooLarge))
+        .hasMessageContaining("the limit is 16384");
+  }
+
+  @Test
+  void datagramAuthenticatesSender() throws MalformedRecordException {
+    var message = new GossipMessage.Push(List.of(Bytes.ofHex("01")));
+    var bytes = SignedDatagram.sign(SIGNER, message);
+    var changed = bytes.toArray();
+    changed[changed.length - 1] ^= 1;
+
+    var datagram = SignedDatagram.parse(bytes);
+
+    assertThat(datagram.sender()).isEqualTo(SIGNER.key());
+    assertThat(datagram.message(verifier)).isEqualTo(message);
+    assertThat(SignedDatagram.parse(Bytes.of(changed)).message(verifier)).isNull();
+  }
+
+  private boolean verifies(byte[] bytes) {
+    try {
+      return verifier.test(SignedRecord.parse(Bytes.of(bytes)));
+    } catch (MalformedRecordException malformed) {
+      return false;
+    }
+  }
+
+  /** A node signs the content of a message with its record key, even if it is a record's body. */
+  @ParameterizedTest
+  @EnumSource(SignedEnvelope.Kind.class)
+  void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind)
+      throws MalformedRecordException {
+    var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
+    var datagram = SignedEnvelope.sign(kind, SIGNER, body);
+    var signature = GossipCodec.decodeDatagram(datagram).signature();
+
+    assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isEqualTo(body);
+    assertThat(verifies(RecordCodec.record(body, signature).toArray())).isFalse();
+    assertThat(verifies(datagram.toArray())).isFalse();
+  }
+
+  /** Records have no prefix, so the bytes that a message's signature covers must not be a body. */
+  @ParameterizedTest
+  @EnumSource(SignedEnvelope.Kind.class)
+  void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind)
+      throws MalformedRecordException {
+    var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
+    var forged = new ArrayList<Bytes>();
+    SignedEnvelope.parse(kind, SignedEnvelope.sign(kind, SIGNER, body))
+        .open((_, signed, signature) -> forged.add(RecordCodec.record(signed, signature)));
+
+    assertThat(forged).hasSize(1);
+    assertThatThrownBy(() -> SignedRecord.parse(forged.getFirst()))
+        .isInstanceOf(MalformedRecordException.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(SignedEnvelope.Kind.class)
+  void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind)
+      throws MalformedRecordException {
+    var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
+    var datagrams = new ArrayList<Bytes>();
+    datagrams.add(
+        GossipCodec.encode(
+            new GossipCodec.Datagram(SIGNER.key(), record.signature(), record.body())));
+    for (var other : EnumSet.complementOf(EnumSet.of(kind))) {
+      datagrams.add(SignedEnvelope.sign(other, SIGNER, record.body()));
     }
 
-    @Test
-    void rejectsAnyModifiedByte() {
-        byte[] bytes = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).bytes().toArray();
-        for (int i = 0; i < bytes.length; i++) {
-            byte[] changed = bytes.clone();
-            changed[i] ^= 1;
-            assertThat(verifies(changed)).as("byte %d", i).isFalse();
-        }
+    for (var datagram : datagrams) {
+      assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isNull();
     }
-
-    @Test
-    void rejectsKeyThatIsNotCurvePoint() {
-        var invalidKey = new RecordPublicKey(Bytes.ofHex("ff".repeat(32)));
-
-        assertThat(verifier.verify(invalidKey, Bytes.EMPTY, Bytes.of(new byte[64]))).isFalse();
-    }
-
-    @Test
-    void storesUnknownTypeWithoutDecodingIt() throws MalformedRecordException {
-        var payload = Bytes.ofHex("0a0b0c");
-        var record = SIGNER.sign(new RecordType(99), EDGE1, FABRIC, VERSION, payload);
-
-        var read = SignedRecord.parse(record.bytes());
-
-        assertThat(read.bytes()).isEqualTo(record.bytes());
-        assertThat(read.decode()).isEmpty();
-        assertThat(new IndexedRecordSet(List.of(read)).records()).containsExactly(record);
-        assertThat(new IndexedRecordSet(List.of(read)).decoded()).isEmpty();
-    }
-
-    @Test
-    void doesNotSignInvalidPayload() {
-        var outOfRange = new Payload.Endpoint(List.of(), 0, 1);
-        var crowd =
-                IntStream.range(0, 2_000)
-                        .mapToObj(i -> new Subject("beijing", "node" + i))
-                        .toList();
-        var tooLarge = new Payload.Community("crowd", new TreeSet<>(crowd));
-
-        assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, outOfRange))
-                .hasMessageContaining("a value that the wire format does not support");
-        assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, tooLarge))
-                .hasMessageContaining("the limit is 16384");
-    }
-
-    @Test
-    void datagramAuthenticatesSender() throws MalformedRecordException {
-        var message = new GossipMessage.Push(List.of(Bytes.ofHex("01")));
-        var bytes = SignedDatagram.sign(SIGNER, message);
-        var changed = bytes.toArray();
-        changed[changed.length - 1] ^= 1;
-
-        var datagram = SignedDatagram.parse(bytes);
-
-        assertThat(datagram.sender()).isEqualTo(SIGNER.key());
-        assertThat(datagram.message(verifier)).isEqualTo(message);
-        assertThat(SignedDatagram.parse(Bytes.of(changed)).message(verifier)).isNull();
-    }
-
-    private boolean verifies(byte[] bytes) {
-        try {
-            return verifier.test(SignedRecord.parse(Bytes.of(bytes)));
-        } catch (MalformedRecordException malformed) {
-            return false;
-        }
-    }
-
-    /** A node signs the content of a message with its record key, even if it is a record's body. */
-    @ParameterizedTest
-    @EnumSource(SignedEnvelope.Kind.class)
-    void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind)
-            throws MalformedRecordException {
-        var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
-        var datagram = SignedEnvelope.sign(kind, SIGNER, body);
-        var signature = GossipCodec.decodeDatagram(datagram).signature();
-
-        assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isEqualTo(body);
-        assertThat(verifies(RecordCodec.record(body, signature).toArray())).isFalse();
-        assertThat(verifies(datagram.toArray())).isFalse();
-    }
-
-    /**
-     * Records have no prefix, so the bytes that a message's signature covers must not be a body.
-     */
-    @ParameterizedTest
-    @EnumSource(SignedEnvelope.Kind.class)
-    void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind)
-            throws MalformedRecordException {
-        var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
-        var forged = new ArrayList<Bytes>();
-        SignedEnvelope.parse(kind, SignedEnvelope.sign(kind, SIGNER, body))
-                .open((_, signed, signature) -> forged.add(RecordCodec.record(signed, signature)));
-
-        assertThat(forged).hasSize(1);
-        assertThatThrownBy(() -> SignedRecord.parse(forged.getFirst()))
-                .isInstanceOf(MalformedRecordException.class);
-    }
-
-    @ParameterizedTest
-    @EnumSource(SignedEnvelope.Kind.class)
-    void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind)
-            throws MalformedRecordException {
-        var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
-        var datagrams = new ArrayList<Bytes>();
-        datagrams.add(
-                GossipCodec.encode(
-                        new GossipCodec.Datagram(SIGNER.key(), record.signature(), record.body())));
-        for (var other : EnumSet.complementOf(EnumSet.of(kind))) {
-            datagrams.add(SignedEnvelope.sign(other, SIGNER, record.body()));
-        }
-
-        for (var datagram : datagrams) {
-            assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isNull();
-        }
-    }
+  }
 }

@@ -21,83 +21,78 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which scopes a node's grant allows it to read. Scopes are a security boundary. */
 class ReadableScopesTest {
-    private static final Scope LINE = new Scope.OfCommunity("line");
+  private static final Scope LINE = new Scope.OfCommunity("line");
 
-    /**
-     * A view with the connector, edges 1 and 2 at one site, and edge 16, which is at another site
-     * and in no Community.
-     */
-    private final View view =
-            TestRecords.view(
-                    TestRecords.trusted(FIRST),
-                    writtenBy(
-                            FIRST,
-                            new Subject("beijing", "fabric"),
-                            TestRecords.FABRIC,
-                            TestRecords.settings("beijing")),
-                    granted(FIRST, 0),
-                    granted(FIRST, 1),
-                    granted(FIRST, 2),
-                    granted(FIRST, 16, withoutCommunity(16)),
-                    writtenBy(
-                            FIRST,
-                            new Subject("beijing", "line"),
-                            LINE,
-                            TestRecords.line(1, 2, 7)));
+  /**
+   * A view with the connector, edges 1 and 2 at one site, and edge 16, which is at another site and
+   * in no Community.
+   */
+  private final View view =
+      TestRecords.view(
+          TestRecords.trusted(FIRST),
+          writtenBy(
+              FIRST,
+              new Subject("beijing", "fabric"),
+              TestRecords.FABRIC,
+              TestRecords.settings("beijing")),
+          granted(FIRST, 0),
+          granted(FIRST, 1),
+          granted(FIRST, 2),
+          granted(FIRST, 16, withoutCommunity(16)),
+          writtenBy(FIRST, new Subject("beijing", "line"), LINE, TestRecords.line(1, 2, 7)));
 
-    @Test
-    void coversAllSubscribedScopes() {
-        for (int node : List.of(0, 1, 2, 16)) {
-            var acl = view.scopeAcl(node(node));
-            var subscriptions = view.subscriptions(node(node));
-            assertThat(acl.all()).isEqualTo(subscriptions.all());
-            assertThat(subscriptions.scopes()).allMatch(acl::covers);
-        }
+  @Test
+  void coversAllSubscribedScopes() {
+    for (int node : List.of(0, 1, 2, 16)) {
+      var acl = view.scopeAcl(node(node));
+      var subscriptions = view.subscriptions(node(node));
+      assertThat(acl.all()).isEqualTo(subscriptions.all());
+      assertThat(subscriptions.scopes()).allMatch(acl::covers);
     }
+  }
 
-    @Test
-    void excludesScopesOfUnrelatedNodes() {
-        var acl = view.scopeAcl(node(16));
-        assertThat(acl.covers(TestRecords.FABRIC)).isTrue();
-        assertThat(List.of(LINE, new Scope.Site("plant"), scope(1), scope(7)))
-                .noneMatch(acl::covers);
-        assertThat(view.scopeAcl(node(1)).covers(scope(16))).isFalse();
-        assertThat(view.scopeAcl(node(9)).covers(TestRecords.FABRIC))
-                .as("the node has no grant")
-                .isFalse();
-    }
+  @Test
+  void excludesScopesOfUnrelatedNodes() {
+    var acl = view.scopeAcl(node(16));
+    assertThat(acl.covers(TestRecords.FABRIC)).isTrue();
+    assertThat(List.of(LINE, new Scope.Site("plant"), scope(1), scope(7))).noneMatch(acl::covers);
+    assertThat(view.scopeAcl(node(1)).covers(scope(16))).isFalse();
+    assertThat(view.scopeAcl(node(9)).covers(TestRecords.FABRIC))
+        .as("the node has no grant")
+        .isFalse();
+  }
 
-    @Test
-    void lanAudienceIsUnrevokedCommunityPeersAtSameSite() {
-        var siteView =
-                TestRecords.view(
-                        TestRecords.trusted(FIRST),
-                        granted(FIRST, 0),
-                        granted(FIRST, 1),
-                        granted(FIRST, 2),
-                        granted(FIRST, 3),
-                        granted(FIRST, 4, withoutCommunity(4)),
-                        granted(FIRST, 16),
-                        TestRecords.revoked(FIRST, TestRecords.key(3)));
+  @Test
+  void lanAudienceIsUnrevokedCommunityPeersAtSameSite() {
+    var siteView =
+        TestRecords.view(
+            TestRecords.trusted(FIRST),
+            granted(FIRST, 0),
+            granted(FIRST, 1),
+            granted(FIRST, 2),
+            granted(FIRST, 3),
+            granted(FIRST, 4, withoutCommunity(4)),
+            granted(FIRST, 16),
+            TestRecords.revoked(FIRST, TestRecords.key(3)));
 
-        assertThat(LanAnnouncementRecipients.of(node(1), siteView))
-                .containsExactly(TestRecords.grant(2).ikeKey());
-    }
+    assertThat(LanAnnouncementRecipients.of(node(1), siteView))
+        .containsExactly(TestRecords.grant(2).ikeKey());
+  }
 
-    private static NodeGrant withoutCommunity(int node) {
-        var template = TestRecords.grant(node);
-        return TestPayloads.grant(
-                template.name(),
-                template.roles(),
-                template.site(),
-                "",
-                "",
-                template.fabricAddress(),
-                template.podCidrs(),
-                List.of(),
-                new TreeSet<>(),
-                new TreeSet<>(),
-                template.recordKey(),
-                template.ikeKey());
-    }
+  private static NodeGrant withoutCommunity(int node) {
+    var template = TestRecords.grant(node);
+    return TestPayloads.grant(
+        template.name(),
+        template.roles(),
+        template.site(),
+        "",
+        "",
+        template.fabricAddress(),
+        template.podCidrs(),
+        List.of(),
+        new TreeSet<>(),
+        new TreeSet<>(),
+        template.recordKey(),
+        template.ikeKey());
+  }
 }

@@ -24,72 +24,69 @@ import org.junit.jupiter.api.Test;
  * record.
  */
 class RevokedKeyExtractorTest {
-    private static final Signer ROOT = TestKeys.signer(100);
-    private static final Signer AUTHORITY = TestKeys.signer(101);
-    private static final RecordPublicKey LOST = TestKeys.signer(2).key();
-    private static final RecordPublicKey OTHER = TestKeys.signer(3).key();
-    private static final Subject SUBJECT = new Subject("beijing", "key:" + LOST.hex());
+  private static final Signer ROOT = TestKeys.signer(100);
+  private static final Signer AUTHORITY = TestKeys.signer(101);
+  private static final RecordPublicKey LOST = TestKeys.signer(2).key();
+  private static final RecordPublicKey OTHER = TestKeys.signer(3).key();
+  private static final Subject SUBJECT = new Subject("beijing", "key:" + LOST.hex());
 
-    private final IndexedRecordSet stored = new IndexedRecordSet();
+  private final IndexedRecordSet stored = new IndexedRecordSet();
 
-    RevokedKeyExtractorTest() {
-        stored.merge(
-                ROOT.sign(
-                        new Subject("beijing", "trust"),
-                        new Scope.Fabric(),
-                        new RecordVersion(1, 1),
-                        new Payload.TrustBundle(List.of(AUTHORITY.key()))));
-        stored.merge(revocation(1, LOST, "lost"));
-    }
+  RevokedKeyExtractorTest() {
+    stored.merge(
+        ROOT.sign(
+            new Subject("beijing", "trust"),
+            new Scope.Fabric(),
+            new RecordVersion(1, 1),
+            new Payload.TrustBundle(List.of(AUTHORITY.key()))));
+    stored.merge(revocation(1, LOST, "lost"));
+  }
 
-    @Test
-    void laterVersionWithDifferentKeyRevokesBothKeys() {
-        stored.merge(revocation(2, OTHER, "junk"));
-        assertThat(view().isRevoked(LOST)).isTrue();
-        assertThat(view().isRevoked(OTHER)).isTrue();
-    }
+  @Test
+  void laterVersionWithDifferentKeyRevokesBothKeys() {
+    stored.merge(revocation(2, OTHER, "junk"));
+    assertThat(view().isRevoked(LOST)).isTrue();
+    assertThat(view().isRevoked(OTHER)).isTrue();
+  }
 
-    @Test
-    void equivocationRevokesBothKeys() {
-        stored.merge(revocation(1, OTHER, "a second one of that version"));
-        assertThat(stored.equivocations()).hasSize(1);
-        assertThat(view().isRevoked(LOST)).isTrue();
-        assertThat(view().isRevoked(OTHER)).isTrue();
-    }
+  @Test
+  void equivocationRevokesBothKeys() {
+    stored.merge(revocation(1, OTHER, "a second one of that version"));
+    assertThat(stored.equivocations()).hasSize(1);
+    assertThat(view().isRevoked(LOST)).isTrue();
+    assertThat(view().isRevoked(OTHER)).isTrue();
+  }
 
-    @Test
-    void malformedLaterVersionRevokesKeyInSubject() {
-        stored.merge(
-                AUTHORITY.sign(
-                        RecordType.REVOCATION,
-                        SUBJECT,
-                        new Scope.Fabric(),
-                        new RecordVersion(1, 2),
-                        Bytes.of(new byte[] {-1})));
-        assertThat(view().isRevoked(LOST)).isTrue();
-    }
+  @Test
+  void malformedLaterVersionRevokesKeyInSubject() {
+    stored.merge(
+        AUTHORITY.sign(
+            RecordType.REVOCATION,
+            SUBJECT,
+            new Scope.Fabric(),
+            new RecordVersion(1, 2),
+            Bytes.of(new byte[] {-1})));
+    assertThat(view().isRevoked(LOST)).isTrue();
+  }
 
-    @Test
-    void ignoresRevocationByUnknownWriter() {
-        stored.merge(
-                TestKeys.signer(9)
-                        .sign(
-                                new Subject("beijing", "key:" + OTHER.hex()),
-                                new Scope.Fabric(),
-                                new RecordVersion(1, 1),
-                                new Revocation(OTHER, "")));
-        assertThat(view().isRevoked(OTHER)).isFalse();
-    }
-
-    private View view() {
-        return View.of(stored.decoded(), ROOT.key());
-    }
-
-    private static SignedRecord revocation(long sequence, RecordPublicKey key, String reason) {
-        return AUTHORITY.sign(
-                SUBJECT,
+  @Test
+  void ignoresRevocationByUnknownWriter() {
+    stored.merge(
+        TestKeys.signer(9)
+            .sign(
+                new Subject("beijing", "key:" + OTHER.hex()),
                 new Scope.Fabric(),
-                new RecordVersion(1, sequence),
-                new Revocation(key, reason));
-    }
+                new RecordVersion(1, 1),
+                new Revocation(OTHER, "")));
+    assertThat(view().isRevoked(OTHER)).isFalse();
+  }
+
+  private View view() {
+    return View.of(stored.decoded(), ROOT.key());
+  }
+
+  private static SignedRecord revocation(long sequence, RecordPublicKey key, String reason) {
+    return AUTHORITY.sign(
+        SUBJECT, new Scope.Fabric(), new RecordVersion(1, sequence), new Revocation(key, reason));
+  }
 }

@@ -16,26 +16,25 @@ import org.jspecify.annotations.Nullable;
  * @param edns whether the response has an OPT record, which shows that the server supports EDNS
  */
 public record DnsResponse(
-        int id,
-        boolean truncated,
-        @Nullable DnsQuestion question,
-        DnsResponseSections sections,
-        boolean referral,
-        boolean edns) {
-    /** Returns whether the response answers or denies the question, even if it is truncated. */
-    public boolean isAnswer() {
-        return !referral
-                && (sections.rcode() == Rcode.NOERROR || sections.rcode() == Rcode.NXDOMAIN);
-    }
+    int id,
+    boolean truncated,
+    @Nullable DnsQuestion question,
+    DnsResponseSections sections,
+    boolean referral,
+    boolean edns) {
+  /** Returns whether the response answers or denies the question, even if it is truncated. */
+  public boolean isAnswer() {
+    return !referral && (sections.rcode() == Rcode.NOERROR || sections.rcode() == Rcode.NXDOMAIN);
+  }
 
-    /** Parses arbitrary bytes, and returns null if they are not a valid DNS response. */
-    public static @Nullable DnsResponse parse(byte[] bytes) {
-        try {
-            return new DnsReader(bytes).response();
-        } catch (BufferUnderflowException
-                | IllegalArgumentException
-                | IndexOutOfBoundsException malformed) {
-            return null;
-        }
+  /** Parses arbitrary bytes, and returns null if they are not a valid DNS response. */
+  public static @Nullable DnsResponse parse(byte[] bytes) {
+    try {
+      return new DnsReader(bytes).response();
+    } catch (BufferUnderflowException
+        | IllegalArgumentException
+        | IndexOutOfBoundsException malformed) {
+      return null;
     }
+  }
 }

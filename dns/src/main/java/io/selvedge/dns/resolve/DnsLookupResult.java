@@ -20,9 +20,9 @@ import java.util.Map;
  *     answer came entirely from the node's own zones
  */
 public record DnsLookupResult(
-        DnsQuestion question,
-        DnsResponseSections sections,
-        DnsResponseSource origin,
-        String rule,
-        List<DnsRankedEndpoint> endpoints,
-        Map<InetSocketAddress, UpstreamServers.State> upstreams) {}
+    DnsQuestion question,
+    DnsResponseSections sections,
+    DnsResponseSource origin,
+    String rule,
+    List<DnsRankedEndpoint> endpoints,
+    Map<InetSocketAddress, UpstreamServers.State> upstreams) {}

@@ -18,27 +18,27 @@ import java.util.List;
  * that server gives. These queries are neither counted nor logged.
  */
 public final class DnsProbeMessage {
-    static final DnsQuestion QUESTION =
-            new DnsQuestion(DomainName.parse("probe.selvedge.invalid"), DnsType.TXT);
+  static final DnsQuestion QUESTION =
+      new DnsQuestion(DomainName.parse("probe.selvedge.invalid"), DnsType.TXT);
 
-    private static final List<ResourceRecord> RECORDS =
-            List.of(ResourceRecord.text(QUESTION.name(), 0, "selvedge"));
+  private static final List<ResourceRecord> RECORDS =
+      List.of(ResourceRecord.text(QUESTION.name(), 0, "selvedge"));
 
-    static final EncodedDnsAnswer ANSWER =
-            new EncodedDnsAnswer(
-                    QUESTION.name(),
-                    new DnsResponseSections(Rcode.NOERROR, RECORDS, List.of(), List.of()),
-                    0);
+  static final EncodedDnsAnswer ANSWER =
+      new EncodedDnsAnswer(
+          QUESTION.name(),
+          new DnsResponseSections(Rcode.NOERROR, RECORDS, List.of(), List.of()),
+          0);
 
-    private DnsProbeMessage() {}
+  private DnsProbeMessage() {}
 
-    public static byte[] query() {
-        return DnsQuery.write(0, new DnsQuery.QuestionWithFlags(QUESTION, false, false), false);
-    }
+  public static byte[] query() {
+    return DnsQuery.write(0, new DnsQuery.QuestionWithFlags(QUESTION, false, false), false);
+  }
 
-    /** Returns whether a response to {@link #query} comes from a Selvedge DNS server. */
-    public static boolean isAnswer(byte[] bytes) {
-        var response = DnsResponse.parse(bytes);
-        return response != null && response.sections().answers().equals(RECORDS);
-    }
+  /** Returns whether a response to {@link #query} comes from a Selvedge DNS server. */
+  public static boolean isAnswer(byte[] bytes) {
+    var response = DnsResponse.parse(bytes);
+    return response != null && response.sections().answers().equals(RECORDS);
+  }
 }

@@ -6,15 +6,15 @@ import io.selvedge.model.EnumNames;
 
 /** The source of a DNS response. */
 public enum DnsResponseSource {
-    ZONE,
-    CACHE,
-    STALE,
-    UPSTREAM,
-    /** An error that this server generated because it cannot or will not answer the query. */
-    SERVER;
+  ZONE,
+  CACHE,
+  STALE,
+  UPSTREAM,
+  /** An error that this server generated because it cannot or will not answer the query. */
+  SERVER;
 
-    @Override
-    public String toString() {
-        return EnumNames.lower(this);
-    }
+  @Override
+  public String toString() {
+    return EnumNames.lower(this);
+  }
 }

@@ -12,30 +12,30 @@ import org.jspecify.annotations.Nullable;
  * registered it has returned.
  */
 public interface ResolverIo {
-    /**
-     * A handle for cancelling a timer or an upstream query. No callback runs after cancellation,
-     * and cancelling more than once is allowed.
-     */
-    interface Cancellable {
-        void cancel();
-    }
+  /**
+   * A handle for cancelling a timer or an upstream query. No callback runs after cancellation, and
+   * cancelling more than once is allowed.
+   */
+  interface Cancellable {
+    void cancel();
+  }
 
-    /** Returns the time in milliseconds on a monotonic clock. */
-    long millis();
+  /** Returns the time in milliseconds on a monotonic clock. */
+  long millis();
 
-    /** Returns a cryptographically secure random number. */
-    long random();
+  /** Returns a cryptographically secure random number. */
+  long random();
 
-    /** Schedules a task to run once after the given delay in milliseconds. */
-    Cancellable schedule(long millis, Runnable task);
+  /** Schedules a task to run once after the given delay in milliseconds. */
+  Cancellable schedule(long millis, Runnable task);
 
-    /**
-     * Sends a query to an upstream server from a new source port. {@code onResponse} receives every
-     * message that comes back, or null if the socket fails or closes.
-     */
-    Cancellable sendQuery(
-            InetSocketAddress upstream,
-            boolean tcp,
-            byte[] query,
-            Consumer<byte @Nullable []> onResponse);
+  /**
+   * Sends a query to an upstream server from a new source port. {@code onResponse} receives every
+   * message that comes back, or null if the socket fails or closes.
+   */
+  Cancellable sendQuery(
+      InetSocketAddress upstream,
+      boolean tcp,
+      byte[] query,
+      Consumer<byte @Nullable []> onResponse);
 }

@@ -23,18 +23,18 @@ import java.util.Map;
  *     or /56); 0 for no limit
  */
 public record ResolverSettings(
-        ZoneSettings zones,
-        Map<DomainName, List<InetSocketAddress>> forwards,
-        Duration serveStale,
-        boolean lastKnownGood,
-        int podRate,
-        int externalRate) {
-    public ResolverSettings {
-        forwards = Map.copyOf(forwards);
-    }
+    ZoneSettings zones,
+    Map<DomainName, List<InetSocketAddress>> forwards,
+    Duration serveStale,
+    boolean lastKnownGood,
+    int podRate,
+    int externalRate) {
+  public ResolverSettings {
+    forwards = Map.copyOf(forwards);
+  }
 
-    /** Returns a copy with another {@link #podRate}. */
-    public ResolverSettings withPodRate(int rate) {
-        return new ResolverSettings(zones, forwards, serveStale, lastKnownGood, rate, externalRate);
-    }
+  /** Returns a copy with another {@link #podRate}. */
+  public ResolverSettings withPodRate(int rate) {
+    return new ResolverSettings(zones, forwards, serveStale, lastKnownGood, rate, externalRate);
+  }
 }

@@ -10,32 +10,30 @@ import java.util.Arrays;
  * limit.
  */
 final class ResponseRateCounter {
-    private static final int BUCKETS = 1 << 12;
+  private static final int BUCKETS = 1 << 12;
 
-    private final ResolverIo io;
-    private final long salt;
-    private final int[] counts = new int[2 * BUCKETS];
-    private long second;
+  private final ResolverIo io;
+  private final long salt;
+  private final int[] counts = new int[2 * BUCKETS];
+  private long second;
 
-    ResponseRateCounter(ResolverIo io) {
-        this.io = io;
-        this.salt = io.random() | 1;
+  ResponseRateCounter(ResolverIo io) {
+    this.io = io;
+    this.salt = io.random() | 1;
+  }
+
+  /** Counts one response and returns the client's total for the current second, starting at 1. */
+  int count(DnsQueryOrigin.Client client) {
+    long now = io.millis() / 1_000;
+    if (now != second) {
+      second = now;
+      Arrays.fill(counts, 0);
     }
-
-    /** Counts one response and returns the client's total for the current second, starting at 1. */
-    int count(DnsQueryOrigin.Client client) {
-        long now = io.millis() / 1_000;
-        if (now != second) {
-            second = now;
-            Arrays.fill(counts, 0);
-        }
-        var bytes = client.address().bytes().toArray();
-        long hash = 0;
-        for (int i = 0;
-                i < (client.local() ? bytes.length : client.address().isV6() ? 7 : 3);
-                i++) {
-            hash = (hash + (bytes[i] & 0xff) + 1) * salt;
-        }
-        return ++counts[(int) (hash >>> 52) + (client.local() ? BUCKETS : 0)];
+    var bytes = client.address().bytes().toArray();
+    long hash = 0;
+    for (int i = 0; i < (client.local() ? bytes.length : client.address().isV6() ? 7 : 3); i++) {
+      hash = (hash + (bytes[i] & 0xff) + 1) * salt;
     }
+    return ++counts[(int) (hash >>> 52) + (client.local() ? BUCKETS : 0)];
+  }
 }

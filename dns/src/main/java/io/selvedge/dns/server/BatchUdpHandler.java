@@ -24,116 +24,115 @@ import org.slf4j.LoggerFactory;
  * an edge.
  */
 final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
 
-    private final Socket socket;
-    private final DnsClientAccessControl admission;
-    private final boolean external;
-    private final DatagramBatchBuffer in = new DatagramBatchBuffer(DnsQuery.SIZE_MAX);
-    private final DatagramBatchBuffer out = new DatagramBatchBuffer(DnsQuery.UDP_MAX);
-    private @Nullable IoRegistration registration;
-    private boolean reading;
+  private final Socket socket;
+  private final DnsClientAccessControl admission;
+  private final boolean external;
+  private final DatagramBatchBuffer in = new DatagramBatchBuffer(DnsQuery.SIZE_MAX);
+  private final DatagramBatchBuffer out = new DatagramBatchBuffer(DnsQuery.UDP_MAX);
+  private @Nullable IoRegistration registration;
+  private boolean reading;
 
-    private BatchUdpHandler(Socket socket, DnsClientAccessControl admission, boolean external) {
-        this.socket = socket;
-        this.admission = admission;
-        this.external = external;
+  private BatchUdpHandler(Socket socket, DnsClientAccessControl admission, boolean external) {
+    this.socket = socket;
+    this.admission = admission;
+    this.external = external;
+  }
+
+  /**
+   * Opens and binds the socket. Must be called on the event loop thread. {@code shared} enables
+   * SO_REUSEADDR.
+   */
+  static BatchUdpHandler bind(
+      DnsServer.ListenEndpoint endpoint,
+      boolean shared,
+      DnsClientAccessControl admission,
+      IoEventLoop loop)
+      throws IOException {
+    var opened =
+        new BatchUdpHandler(
+            LinuxSocket.newSocketDgram(DnsSockets.family(endpoint.address())),
+            admission,
+            endpoint.external());
+    try {
+      opened.socket.setReuseAddress(shared);
+      opened.socket.setReceiveBufferSize(DnsSockets.RECEIVE_BUFFER);
+      opened.socket.bind(endpoint.address());
+      opened.registration = loop.register(opened).syncUninterruptibly().getNow();
+      opened.registration.submit(EpollIoOps.EPOLLIN);
+      return opened;
+    } catch (IOException | RuntimeException failure) {
+      opened.stop();
+      throw failure;
     }
+  }
 
-    /**
-     * Opens and binds the socket. Must be called on the event loop thread. {@code shared} enables
-     * SO_REUSEADDR.
-     */
-    static BatchUdpHandler bind(
-            DnsServer.ListenEndpoint endpoint,
-            boolean shared,
-            DnsClientAccessControl admission,
-            IoEventLoop loop)
-            throws IOException {
-        var opened =
-                new BatchUdpHandler(
-                        LinuxSocket.newSocketDgram(DnsSockets.family(endpoint.address())),
-                        admission,
-                        endpoint.external());
-        try {
-            opened.socket.setReuseAddress(shared);
-            opened.socket.setReceiveBufferSize(DnsSockets.RECEIVE_BUFFER);
-            opened.socket.bind(endpoint.address());
-            opened.registration = loop.register(opened).syncUninterruptibly().getNow();
-            opened.registration.submit(EpollIoOps.EPOLLIN);
-            return opened;
-        } catch (IOException | RuntimeException failure) {
-            opened.stop();
-            throw failure;
+  @Override
+  public FileDescriptor fd() {
+    return socket;
+  }
+
+  @Override
+  public void handle(IoRegistration registered, IoEvent event) {
+    reading = true;
+    for (int i = 0, count = in.receive(socket.intValue()); i < count; i++) {
+      var peer = in.peer(i);
+      var client = admission.client(DatagramBatchBuffer.addressOf(peer), external);
+      try {
+        if (client != null) {
+          admission.answer(in.read(i, admission.queryBuffer()), new QueryOrigin(peer, client));
         }
+      } catch (RuntimeException bug) {
+        LOG.error("failed to answer a DNS query", bug);
+      }
+    }
+    reading = false;
+    out.send(socket.intValue());
+  }
+
+  @Override
+  public void stop() {
+    if (registration != null) {
+      registration.cancel();
+    }
+    try {
+      socket.close();
+    } catch (IOException failure) {
+      LOG.debug("failed to close a DNS socket", failure);
+    }
+  }
+
+  @Override
+  public void close() {
+    stop();
+  }
+
+  private final class QueryOrigin implements DnsQueryOrigin {
+    private final byte[] peer;
+    private final Client client;
+
+    QueryOrigin(byte[] peer, Client client) {
+      this.peer = peer;
+      this.client = client;
     }
 
     @Override
-    public FileDescriptor fd() {
-        return socket;
+    public Client client() {
+      return client;
     }
 
     @Override
-    public void handle(IoRegistration registered, IoEvent event) {
-        reading = true;
-        for (int i = 0, count = in.receive(socket.intValue()); i < count; i++) {
-            var peer = in.peer(i);
-            var client = admission.client(DatagramBatchBuffer.addressOf(peer), external);
-            try {
-                if (client != null) {
-                    admission.answer(
-                            in.read(i, admission.queryBuffer()), new QueryOrigin(peer, client));
-                }
-            } catch (RuntimeException bug) {
-                LOG.error("failed to answer a DNS query", bug);
-            }
-        }
-        reading = false;
+    public boolean isTcp() {
+      return false;
+    }
+
+    @Override
+    public void send(byte[] response, int size) {
+      // After the socket is closed, its descriptor may be reused for another file.
+      if (socket.isOpen() && (!out.add(peer, response, size) || !reading)) {
         out.send(socket.intValue());
+      }
     }
-
-    @Override
-    public void stop() {
-        if (registration != null) {
-            registration.cancel();
-        }
-        try {
-            socket.close();
-        } catch (IOException failure) {
-            LOG.debug("failed to close a DNS socket", failure);
-        }
-    }
-
-    @Override
-    public void close() {
-        stop();
-    }
-
-    private final class QueryOrigin implements DnsQueryOrigin {
-        private final byte[] peer;
-        private final Client client;
-
-        QueryOrigin(byte[] peer, Client client) {
-            this.peer = peer;
-            this.client = client;
-        }
-
-        @Override
-        public Client client() {
-            return client;
-        }
-
-        @Override
-        public boolean isTcp() {
-            return false;
-        }
-
-        @Override
-        public void send(byte[] response, int size) {
-            // After the socket is closed, its descriptor may be reused for another file.
-            if (socket.isOpen() && (!out.add(peer, response, size) || !reading)) {
-                out.send(socket.intValue());
-            }
-        }
-    }
+  }
 }

@@ -28,178 +28,174 @@ import org.slf4j.LoggerFactory;
  * sent as they become ready. Reading pauses while the client does not read its responses.
  */
 final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQueryOrigin {
-    private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
-    private static final int QUERY_MAX = 4_096;
+  private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
+  private static final int QUERY_MAX = 4_096;
 
-    private final DnsClientAccessControl admission;
-    private final Channel channel;
-    private final Client client;
-    private final long idleNanos;
-    private long lastQuery = System.nanoTime();
-    private @Nullable ScheduledFuture<?> timer;
-    private int unanswered;
-    private boolean reading;
-    private boolean inputClosed;
+  private final DnsClientAccessControl admission;
+  private final Channel channel;
+  private final Client client;
+  private final long idleNanos;
+  private long lastQuery = System.nanoTime();
+  private @Nullable ScheduledFuture<?> timer;
+  private int unanswered;
+  private boolean reading;
+  private boolean inputClosed;
 
-    /**
-     * Creates the handler for an admitted connection.
-     *
-     * @param idle the time without a complete query after which the connection is closed
-     */
-    private DnsTcpHandler(
-            DnsClientAccessControl admission, Channel channel, Client client, Duration idle) {
-        this.admission = admission;
-        this.channel = channel;
-        this.client = client;
-        this.idleNanos = idle.toNanos();
-    }
+  /**
+   * Creates the handler for an admitted connection.
+   *
+   * @param idle the time without a complete query after which the connection is closed
+   */
+  private DnsTcpHandler(
+      DnsClientAccessControl admission, Channel channel, Client client, Duration idle) {
+    this.admission = admission;
+    this.channel = channel;
+    this.client = client;
+    this.idleNanos = idle.toNanos();
+  }
 
-    /**
-     * Returns the handler for a new connection. If the client is not admitted, the returned handler
-     * closes the connection.
-     */
-    static ChannelHandler of(
-            DnsClientAccessControl admission, Channel channel, boolean external, Duration idle) {
-        var client =
-                channel.remoteAddress() instanceof InetSocketAddress peer
-                        ? admission.client(peer.getAddress().getAddress(), external)
-                        : null;
-        if (client == null || !admission.connect(client)) {
-            return new ChannelInboundHandlerAdapter() {
-                @Override
-                public void channelActive(ChannelHandlerContext context) {
-                    var _ = context.close();
-                }
-            };
+  /**
+   * Returns the handler for a new connection. If the client is not admitted, the returned handler
+   * closes the connection.
+   */
+  static ChannelHandler of(
+      DnsClientAccessControl admission, Channel channel, boolean external, Duration idle) {
+    var client =
+        channel.remoteAddress() instanceof InetSocketAddress peer
+            ? admission.client(peer.getAddress().getAddress(), external)
+            : null;
+    if (client == null || !admission.connect(client)) {
+      return new ChannelInboundHandlerAdapter() {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+          var _ = context.close();
         }
-        var handler = new DnsTcpHandler(admission, channel, client, idle);
-        channel.closeFuture().addListener(_ -> handler.onClosed());
-        return handler;
+      };
     }
+    var handler = new DnsTcpHandler(admission, channel, client, idle);
+    channel.closeFuture().addListener(_ -> handler.onClosed());
+    return handler;
+  }
 
-    @Override
-    public void channelActive(ChannelHandlerContext context) {
-        checkIdle();
-    }
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    checkIdle();
+  }
 
-    private void checkIdle() {
-        long left = lastQuery + idleNanos - System.nanoTime();
-        if (left > 0) {
-            timer = channel.eventLoop().schedule(this::checkIdle, left, TimeUnit.NANOSECONDS);
-        } else {
-            var _ = channel.close();
-        }
+  private void checkIdle() {
+    long left = lastQuery + idleNanos - System.nanoTime();
+    if (left > 0) {
+      timer = channel.eventLoop().schedule(this::checkIdle, left, TimeUnit.NANOSECONDS);
+    } else {
+      var _ = channel.close();
     }
+  }
 
-    private void onClosed() {
-        admission.disconnect(client);
-        if (timer != null) {
-            timer.cancel(false);
-        }
+  private void onClosed() {
+    admission.disconnect(client);
+    if (timer != null) {
+      timer.cancel(false);
     }
+  }
 
-    @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        reading = true;
-        while (channel.isWritable() && in.readableBytes() >= 2) {
-            int size = in.getUnsignedShort(in.readerIndex());
-            if (size > QUERY_MAX) {
-                var _ = channel.close();
-            }
-            if (size > QUERY_MAX || in.readableBytes() < 2 + size) {
-                break;
-            }
-            lastQuery = System.nanoTime();
-            unanswered++;
-            admission.answer(in.skipBytes(2), size, this);
-            in.skipBytes(size);
-        }
-        reading = false;
-        updateAutoRead();
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    reading = true;
+    while (channel.isWritable() && in.readableBytes() >= 2) {
+      int size = in.getUnsignedShort(in.readerIndex());
+      if (size > QUERY_MAX) {
+        var _ = channel.close();
+      }
+      if (size > QUERY_MAX || in.readableBytes() < 2 + size) {
+        break;
+      }
+      lastQuery = System.nanoTime();
+      unanswered++;
+      admission.answer(in.skipBytes(2), size, this);
+      in.skipBytes(size);
     }
+    reading = false;
+    updateAutoRead();
+  }
 
-    /**
-     * Pauses or resumes reading depending on whether the channel is writable. Does nothing after
-     * the client has closed its side, because Netty's epoll has then deregistered the socket and
-     * would fail to poll it again.
-     */
-    private void updateAutoRead() {
-        if (!inputClosed) {
-            channel.config().setAutoRead(channel.isWritable());
-        }
+  /**
+   * Pauses or resumes reading depending on whether the channel is writable. Does nothing after the
+   * client has closed its side, because Netty's epoll has then deregistered the socket and would
+   * fail to poll it again.
+   */
+  private void updateAutoRead() {
+    if (!inputClosed) {
+      channel.config().setAutoRead(channel.isWritable());
     }
+  }
 
-    /**
-     * Flushes the responses. The inherited implementation would request more input even when the
-     * channel is not writable.
-     */
-    @Override
-    public void channelReadComplete(ChannelHandlerContext context) {
-        discardSomeReadBytes();
-        flush();
-    }
+  /**
+   * Flushes the responses. The inherited implementation would request more input even when the
+   * channel is not writable.
+   */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    discardSomeReadBytes();
+    flush();
+  }
 
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (channel.isWritable()) {
-            channel.eventLoop()
-                    .execute(() -> {
-                        updateAutoRead();
-                        channel.pipeline()
-                                .fireChannelRead(Unpooled.EMPTY_BUFFER)
-                                .fireChannelReadComplete();
-                    });
-        }
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    if (channel.isWritable()) {
+      channel
+          .eventLoop()
+          .execute(() -> {
+            updateAutoRead();
+            channel.pipeline().fireChannelRead(Unpooled.EMPTY_BUFFER).fireChannelReadComplete();
+          });
     }
+  }
 
-    @Override
-    public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (event instanceof ChannelInputShutdownEvent) {
-            inputClosed = true;
-            flush();
-        }
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      inputClosed = true;
+      flush();
     }
+  }
 
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        (cause instanceof IOException || cause instanceof UncheckedIOException
-                        ? LOG.atDebug()
-                        : LOG.atError())
-                .setCause(cause)
-                .log("closing a DNS TCP connection after an error");
-        var _ = context.close();
-    }
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    (cause instanceof IOException || cause instanceof UncheckedIOException
+            ? LOG.atDebug()
+            : LOG.atError())
+        .setCause(cause)
+        .log("closing a DNS TCP connection after an error");
+    var _ = context.close();
+  }
 
-    @Override
-    public Client client() {
-        return client;
-    }
+  @Override
+  public Client client() {
+    return client;
+  }
 
-    @Override
-    public boolean isTcp() {
-        return true;
-    }
+  @Override
+  public boolean isTcp() {
+    return true;
+  }
 
-    @Override
-    public void send(byte[] response, int size) {
-        unanswered--;
-        var _ =
-                channel.write(
-                        channel.alloc()
-                                .directBuffer(2 + size)
-                                .writeShort(size)
-                                .writeBytes(response, 0, size),
-                        channel.voidPromise());
-        if (!reading) {
-            flush();
-        }
+  @Override
+  public void send(byte[] response, int size) {
+    unanswered--;
+    var _ =
+        channel.write(
+            channel.alloc().directBuffer(2 + size).writeShort(size).writeBytes(response, 0, size),
+            channel.voidPromise());
+    if (!reading) {
+      flush();
     }
+  }
 
-    private void flush() {
-        if (inputClosed && unanswered == 0 && actualReadableBytes() == 0) {
-            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
-        } else {
-            channel.flush();
-        }
+  private void flush() {
+    if (inputClosed && unanswered == 0 && actualReadableBytes() == 0) {
+      channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    } else {
+      channel.flush();
     }
+  }
 }

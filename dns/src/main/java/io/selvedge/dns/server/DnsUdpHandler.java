@@ -16,60 +16,57 @@ import org.slf4j.LoggerFactory;
  * unavailable.
  */
 final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
-    private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
 
-    private final DnsClientAccessControl admission;
-    private final boolean external;
+  private final DnsClientAccessControl admission;
+  private final boolean external;
 
-    /**
-     * Creates the handler for one socket.
-     *
-     * @param external whether the socket serves external clients
-     */
-    DnsUdpHandler(DnsClientAccessControl admission, boolean external) {
-        this.admission = admission;
-        this.external = external;
+  /**
+   * Creates the handler for one socket.
+   *
+   * @param external whether the socket serves external clients
+   */
+  DnsUdpHandler(DnsClientAccessControl admission, boolean external) {
+    this.admission = admission;
+    this.external = external;
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+    var client = admission.client(packet.sender().getAddress().getAddress(), external);
+    if (client != null) {
+      admission.answer(
+          packet.content(),
+          packet.content().readableBytes(),
+          new QueryOrigin(context, packet.sender(), client));
+    }
+  }
+
+  /** Logs an error, such as a missing route to a client, and leaves the socket open. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
+        .setCause(cause)
+        .log("failed to answer a DNS query");
+  }
+
+  private record QueryOrigin(
+      ChannelHandlerContext context, InetSocketAddress address, DnsQueryOrigin.Client client)
+      implements DnsQueryOrigin {
+    @Override
+    public boolean isTcp() {
+      return false;
     }
 
     @Override
-    protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
-        var client = admission.client(packet.sender().getAddress().getAddress(), external);
-        if (client != null) {
-            admission.answer(
-                    packet.content(),
-                    packet.content().readableBytes(),
-                    new QueryOrigin(context, packet.sender(), client));
-        }
+    public void send(byte[] response, int size) {
+      if (context.channel().isWritable()) {
+        var _ =
+            context.writeAndFlush(
+                new DatagramPacket(
+                    context.alloc().directBuffer(size).writeBytes(response, 0, size), address),
+                context.voidPromise());
+      }
     }
-
-    /** Logs an error, such as a missing route to a client, and leaves the socket open. */
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
-                .setCause(cause)
-                .log("failed to answer a DNS query");
-    }
-
-    private record QueryOrigin(
-            ChannelHandlerContext context, InetSocketAddress address, DnsQueryOrigin.Client client)
-            implements DnsQueryOrigin {
-        @Override
-        public boolean isTcp() {
-            return false;
-        }
-
-        @Override
-        public void send(byte[] response, int size) {
-            if (context.channel().isWritable()) {
-                var _ =
-                        context.writeAndFlush(
-                                new DatagramPacket(
-                                        context.alloc()
-                                                .directBuffer(size)
-                                                .writeBytes(response, 0, size),
-                                        address),
-                                context.voidPromise());
-            }
-        }
-    }
+  }
 }

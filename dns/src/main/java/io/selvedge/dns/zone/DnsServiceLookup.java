@@ -25,218 +25,208 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class DnsServiceLookup {
-    /**
-     * The number of Services that are cached. A large Service is expensive to decode and is looked
-     * up once for each of its pod names.
-     */
-    private static final int CACHE_SIZE = 8;
+  /**
+   * The number of Services that are cached. A large Service is expensive to decode and is looked up
+   * once for each of its pod names.
+   */
+  private static final int CACHE_SIZE = 8;
 
-    private final ServiceDnsSnapshot facts;
-    private final Map<String, Entry> cache = new HashMap<>();
-    private final Map<String, GlobalServicePlanner> imported = new HashMap<>();
-    private final Map<String, ClusterSetServicePlanner> inClusterSet = new HashMap<>();
-    private @Nullable ServiceFrontendPlanner frontendTable;
+  private final ServiceDnsSnapshot facts;
+  private final Map<String, Entry> cache = new HashMap<>();
+  private final Map<String, GlobalServicePlanner> imported = new HashMap<>();
+  private final Map<String, ClusterSetServicePlanner> inClusterSet = new HashMap<>();
+  private @Nullable ServiceFrontendPlanner frontendTable;
 
-    DnsServiceLookup(ServiceDnsSnapshot facts) {
-        this.facts = facts;
+  DnsServiceLookup(ServiceDnsSnapshot facts) {
+    this.facts = facts;
+  }
+
+  /** A Service whose endpoints are computed on first use. */
+  final class Entry {
+    private final ServiceSpec spec;
+    private final Map<Boolean, List<DnsRankedEndpoint>> endpointLists = new HashMap<>();
+    private @Nullable Map<String, List<DnsRankedEndpoint>> byHostname;
+
+    private Entry(ServiceSpec spec) {
+      this.spec = spec;
     }
 
-    /** A Service whose endpoints are computed on first use. */
-    final class Entry {
-        private final ServiceSpec spec;
-        private final Map<Boolean, List<DnsRankedEndpoint>> endpointLists = new HashMap<>();
-        private @Nullable Map<String, List<DnsRankedEndpoint>> byHostname;
-
-        private Entry(ServiceSpec spec) {
-            this.spec = spec;
-        }
-
-        ServiceSpec spec() {
-            return spec;
-        }
-
-        boolean isHeadless() {
-            return spec.clusterIps().isEmpty();
-        }
-
-        /**
-         * Returns the Service's endpoints in the order for DNS answers.
-         *
-         * @param nearest whether to list nearby endpoints first even if the Service does not
-         *     request it
-         */
-        List<DnsRankedEndpoint> endpoints(boolean nearest) {
-            return endpointLists.computeIfAbsent(
-                    nearest,
-                    _ -> {
-                        var all = frontendTable();
-                        var planner = all == null ? null : all.planner(spec.id());
-                        return planner == null ? List.of() : planner.dnsEndpoints(nearest);
-                    });
-        }
-
-        List<DnsRankedEndpoint> endpoints(String hostname) {
-            if (byHostname == null) {
-                byHostname =
-                        endpoints(false).stream()
-                                .collect(
-                                        Collectors.groupingBy(
-                                                each -> hostname(each).toLowerCase(Locale.ROOT)));
-            }
-            return byHostname.getOrDefault(hostname, List.of());
-        }
+    ServiceSpec spec() {
+      return spec;
     }
 
-    /** Returns the endpoint's hostname or, if it has none, its address written with dashes. */
-    static String hostname(DnsRankedEndpoint endpoint) {
-        var own = endpoint.candidate().pod().attributes().hostname();
-        return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
+    boolean isHeadless() {
+      return spec.clusterIps().isEmpty();
     }
 
     /**
-     * Formats an address as a DNS label with dashes. An IPv6 address is shortened as in RFC 5952,
-     * except that the label never ends with a dash.
+     * Returns the Service's endpoints in the order for DNS answers.
+     *
+     * @param nearest whether to list nearby endpoints first even if the Service does not request it
      */
-    private static String dashed(IpAddress address) {
-        var text = address.toCanonicalString();
-        return (text.endsWith(":") ? text + "0" : text).replace('.', '-').replace(':', '-');
+    List<DnsRankedEndpoint> endpoints(boolean nearest) {
+      return endpointLists.computeIfAbsent(
+          nearest,
+          _ -> {
+            var all = frontendTable();
+            var planner = all == null ? null : all.planner(spec.id());
+            return planner == null ? List.of() : planner.dnsEndpoints(nearest);
+          });
     }
 
-    @Nullable Entry find(String namespace, String name) {
-        return find(namespace + "/" + name);
+    List<DnsRankedEndpoint> endpoints(String hostname) {
+      if (byHostname == null) {
+        byHostname =
+            endpoints(false).stream()
+                .collect(Collectors.groupingBy(each -> hostname(each).toLowerCase(Locale.ROOT)));
+      }
+      return byHostname.getOrDefault(hostname, List.of());
     }
+  }
 
-    private @Nullable Entry find(String id) {
-        var entry = cache.get(id);
-        var trusted = entry == null ? facts.services().get(id) : null;
-        if (trusted != null) {
-            if (cache.size() == CACHE_SIZE) {
-                cache.clear();
-            }
-            entry = new Entry(trusted.spec());
-            cache.put(id, entry);
-        }
-        return entry;
-    }
+  /** Returns the endpoint's hostname or, if it has none, its address written with dashes. */
+  static String hostname(DnsRankedEndpoint endpoint) {
+    var own = endpoint.candidate().pod().attributes().hostname();
+    return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
+  }
 
-    boolean hasNamespace(String namespace) {
-        return facts.services().hasNamespace(namespace);
-    }
+  /**
+   * Formats an address as a DNS label with dashes. An IPv6 address is shortened as in RFC 5952,
+   * except that the label never ends with a dash.
+   */
+  private static String dashed(IpAddress address) {
+    var text = address.toCanonicalString();
+    return (text.endsWith(":") ? text + "0" : text).replace('.', '-').replace(':', '-');
+  }
 
-    /** Returns whether the namespace has a local Service or a Service of another cluster. */
-    boolean hasGlobalNamespace(String namespace) {
-        var all = facts.exports().isEmpty() ? null : frontendTable();
-        return hasNamespace(namespace)
-                || (all != null
-                        && all.locality()
-                                .imports()
-                                .namesWithPrefix(namespace + "/")
-                                .findAny()
-                                .isPresent());
-    }
+  @Nullable Entry find(String namespace, String name) {
+    return find(namespace + "/" + name);
+  }
 
-    /**
-     * Returns the global Service of this name if another cluster exports it, and otherwise null.
-     */
-    @Nullable GlobalServicePlanner findImported(String namespace, String name) {
-        var all = facts.exports().isEmpty() ? null : frontendTable();
-        if (all == null) {
-            return null;
-        }
-        if (imported.size() == CACHE_SIZE) {
-            imported.clear();
-        }
-        return imported.computeIfAbsent(
-                namespace + "/" + name,
-                id -> {
-                    var global = all.global(id);
-                    return global != null && global.service().exporters().getLast().isRemote()
-                            ? global
-                            : null;
-                });
+  private @Nullable Entry find(String id) {
+    var entry = cache.get(id);
+    var trusted = entry == null ? facts.services().get(id) : null;
+    if (trusted != null) {
+      if (cache.size() == CACHE_SIZE) {
+        cache.clear();
+      }
+      entry = new Entry(trusted.spec());
+      cache.put(id, entry);
     }
+    return entry;
+  }
 
-    /** Returns the Service of this name in {@code clusterset.local}, or null if there is none. */
-    @Nullable ClusterSetServicePlanner findInClusterSet(String namespace, String name) {
-        var local = facts.exports().isEmpty() ? find(namespace, name) : null;
-        var all =
-                facts.exports().isEmpty()
-                                && (local == null || local.spec.options().export() == null)
-                        ? null
-                        : frontendTable();
-        if (all == null) {
-            return null;
-        }
-        if (inClusterSet.size() == CACHE_SIZE) {
-            inClusterSet.clear();
-        }
-        return inClusterSet.computeIfAbsent(namespace + "/" + name, all::clusterSet);
-    }
+  boolean hasNamespace(String namespace) {
+    return facts.services().hasNamespace(namespace);
+  }
 
-    /**
-     * Returns whether this node answers for a name in {@code clusterset.local}. Outside a cluster
-     * set, it answers only for its own exports, because another implementation may serve the zone.
-     */
-    boolean servesClusterSetName(DomainName name) {
-        var path = name.relativeTo(ZoneSettings.CLUSTER_SET).reversed();
-        return isInClusterSet()
-                || (path.size() >= 3 && findInClusterSet(path.get(1), path.get(2)) != null);
-    }
+  /** Returns whether the namespace has a local Service or a Service of another cluster. */
+  boolean hasGlobalNamespace(String namespace) {
+    var all = facts.exports().isEmpty() ? null : frontendTable();
+    return hasNamespace(namespace)
+        || (all != null
+            && all.locality().imports().namesWithPrefix(namespace + "/").findAny().isPresent());
+  }
 
-    boolean isInClusterSet() {
-        return facts.view().clusterSet().isMember();
+  /** Returns the global Service of this name if another cluster exports it, and otherwise null. */
+  @Nullable GlobalServicePlanner findImported(String namespace, String name) {
+    var all = facts.exports().isEmpty() ? null : frontendTable();
+    if (all == null) {
+      return null;
     }
+    if (imported.size() == CACHE_SIZE) {
+      imported.clear();
+    }
+    return imported.computeIfAbsent(
+        namespace + "/" + name,
+        id -> {
+          var global = all.global(id);
+          return global != null && global.service().exporters().getLast().isRemote()
+              ? global
+              : null;
+        });
+  }
 
-    /** Returns whether the name is that of this node's cluster or of an admitted cluster. */
-    boolean isCluster(String name) {
-        return cluster().equalsIgnoreCase(name)
-                || facts.view().clusterSet().clusters().containsKey(name);
+  /** Returns the Service of this name in {@code clusterset.local}, or null if there is none. */
+  @Nullable ClusterSetServicePlanner findInClusterSet(String namespace, String name) {
+    var local = facts.exports().isEmpty() ? find(namespace, name) : null;
+    var all =
+        facts.exports().isEmpty() && (local == null || local.spec.options().export() == null)
+            ? null
+            : frontendTable();
+    if (all == null) {
+      return null;
     }
+    if (inClusterSet.size() == CACHE_SIZE) {
+      inClusterSet.clear();
+    }
+    return inClusterSet.computeIfAbsent(namespace + "/" + name, all::clusterSet);
+  }
 
-    /**
-     * Returns the Services that may have the given address as a ClusterIP or an endpoint, for a
-     * reverse DNS lookup. The list can include Services that do not have the address, so the caller
-     * must check each Service.
-     */
-    List<Entry> candidatesAt(IpAddress address) {
-        var ids = facts.services().candidatesAt(address);
-        var all = frontendTable();
-        ids.addAll(all == null ? Set.of() : all.claimedAt(address));
-        return ids.stream().map(this::find).filter(Objects::nonNull).toList();
-    }
+  /**
+   * Returns whether this node answers for a name in {@code clusterset.local}. Outside a cluster
+   * set, it answers only for its own exports, because another implementation may serve the zone.
+   */
+  boolean servesClusterSetName(DomainName name) {
+    var path = name.relativeTo(ZoneSettings.CLUSTER_SET).reversed();
+    return isInClusterSet()
+        || (path.size() >= 3 && findInClusterSet(path.get(1), path.get(2)) != null);
+  }
 
-    /** Returns the Services in {@code clusterset.local} that may have a remote endpoint address. */
-    List<ClusterSetServicePlanner> importsAt(IpAddress address) {
-        var all = facts.exports().isEmpty() ? null : frontendTable();
-        return all == null
-                ? List.of()
-                : all.locality().imports().candidatesAt(address).stream()
-                        .map(all::clusterSet)
-                        .filter(Objects::nonNull)
-                        .toList();
-    }
+  boolean isInClusterSet() {
+    return facts.view().clusterSet().isMember();
+  }
 
-    /**
-     * Returns whether the address is in a pod CIDR of the cluster set, or in a service CIDR.
-     * Reverse lookups for such addresses are not forwarded, because no upstream server knows them.
-     */
-    boolean isClusterAddress(IpAddress address) {
-        var settings = facts.view().fabricSettings();
-        return settings != null
-                && Stream.of(
-                                settings.clusterCidrs(),
-                                settings.serviceCidrs(),
-                                facts.view().clusterSet().remoteCidrs())
-                        .flatMap(Set::stream)
-                        .anyMatch(range -> range.contains(address));
-    }
+  /** Returns whether the name is that of this node's cluster or of an admitted cluster. */
+  boolean isCluster(String name) {
+    return cluster().equalsIgnoreCase(name)
+        || facts.view().clusterSet().clusters().containsKey(name);
+  }
 
-    String cluster() {
-        return facts.plan().self().cluster();
-    }
+  /**
+   * Returns the Services that may have the given address as a ClusterIP or an endpoint, for a
+   * reverse DNS lookup. The list can include Services that do not have the address, so the caller
+   * must check each Service.
+   */
+  List<Entry> candidatesAt(IpAddress address) {
+    var ids = facts.services().candidatesAt(address);
+    var all = frontendTable();
+    ids.addAll(all == null ? Set.of() : all.claimedAt(address));
+    return ids.stream().map(this::find).filter(Objects::nonNull).toList();
+  }
 
-    private @Nullable ServiceFrontendPlanner frontendTable() {
-        frontendTable = frontendTable == null ? facts.frontendTable() : frontendTable;
-        return frontendTable;
-    }
+  /** Returns the Services in {@code clusterset.local} that may have a remote endpoint address. */
+  List<ClusterSetServicePlanner> importsAt(IpAddress address) {
+    var all = facts.exports().isEmpty() ? null : frontendTable();
+    return all == null
+        ? List.of()
+        : all.locality().imports().candidatesAt(address).stream()
+            .map(all::clusterSet)
+            .filter(Objects::nonNull)
+            .toList();
+  }
+
+  /**
+   * Returns whether the address is in a pod CIDR of the cluster set, or in a service CIDR. Reverse
+   * lookups for such addresses are not forwarded, because no upstream server knows them.
+   */
+  boolean isClusterAddress(IpAddress address) {
+    var settings = facts.view().fabricSettings();
+    return settings != null
+        && Stream.of(
+                settings.clusterCidrs(),
+                settings.serviceCidrs(),
+                facts.view().clusterSet().remoteCidrs())
+            .flatMap(Set::stream)
+            .anyMatch(range -> range.contains(address));
+  }
+
+  String cluster() {
+    return facts.plan().self().cluster();
+  }
+
+  private @Nullable ServiceFrontendPlanner frontendTable() {
+    frontendTable = frontendTable == null ? facts.frontendTable() : frontendTable;
+    return frontendTable;
+  }
 }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param alias the CNAME target that still has to be resolved; null if the answer is complete
  */
 public record DnsZoneAnswer(
-        DnsResponseSections sections,
-        int rotatable,
-        String rule,
-        List<DnsRankedEndpoint> endpoints,
-        @Nullable DomainName alias) {
-    DnsZoneAnswer withEndpoints(List<DnsRankedEndpoint> considered) {
-        return new DnsZoneAnswer(sections, rotatable, rule, considered, alias);
-    }
+    DnsResponseSections sections,
+    int rotatable,
+    String rule,
+    List<DnsRankedEndpoint> endpoints,
+    @Nullable DomainName alias) {
+  DnsZoneAnswer withEndpoints(List<DnsRankedEndpoint> considered) {
+    return new DnsZoneAnswer(sections, rotatable, rule, considered, alias);
+  }
 }

@@ -20,121 +20,118 @@ import org.jspecify.annotations.Nullable;
  * addresses. Lookups never fail and never query another server. Not thread-safe.
  */
 public final class LocalDnsZones {
-    private static final int ALIASES_MAX = 8;
+  private static final int ALIASES_MAX = 8;
 
-    private final ZoneSettings settings;
-    private final ClusterDomainDnsZone cluster;
-    private final GlobalDnsZone global;
-    private final DnsServiceLookup directory;
+  private final ZoneSettings settings;
+  private final ClusterDomainDnsZone cluster;
+  private final GlobalDnsZone global;
+  private final DnsServiceLookup directory;
 
-    public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
-        this.directory = new DnsServiceLookup(facts);
-        this.settings = settings;
-        this.cluster = new ClusterDomainDnsZone(settings, directory);
-        this.global = new GlobalDnsZone(directory);
+  public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
+    this.directory = new DnsServiceLookup(facts);
+    this.settings = settings;
+    this.cluster = new ClusterDomainDnsZone(settings, directory);
+    this.global = new GlobalDnsZone(directory);
+  }
+
+  /**
+   * Answers a question, or returns null if the name is outside the local zones. CNAME records are
+   * followed until they leave the local zones, form a loop, or exceed the chain length limit.
+   */
+  public @Nullable DnsZoneAnswer answer(DnsQuestion question) {
+    var first = answerOnce(question);
+    if (first == null || first.alias() == null) {
+      return first;
     }
-
-    /**
-     * Answers a question, or returns null if the name is outside the local zones. CNAME records are
-     * followed until they leave the local zones, form a loop, or exceed the chain length limit.
-     */
-    public @Nullable DnsZoneAnswer answer(DnsQuestion question) {
-        var first = answerOnce(question);
-        if (first == null || first.alias() == null) {
-            return first;
-        }
-        var seen = new HashSet<>(Set.of(question.name()));
-        var last = first;
-        var sections = first.sections();
-        while (last.alias() != null && seen.add(last.alias()) && seen.size() <= ALIASES_MAX) {
-            var next = answerOnce(new DnsQuestion(last.alias(), question.type()));
-            if (next == null) {
-                return new DnsZoneAnswer(sections, 0, first.rule(), List.of(), last.alias());
-            }
-            sections = next.sections().withAliases(sections.answers());
-            last = next;
-        }
-        return new DnsZoneAnswer(
-                sections,
-                0,
-                first.rule()
-                        + "; "
-                        + (last.alias() == null
-                                ? last.rule()
-                                : "the CNAME chain loops or is too long"),
-                last.endpoints(),
-                null);
+    var seen = new HashSet<>(Set.of(question.name()));
+    var last = first;
+    var sections = first.sections();
+    while (last.alias() != null && seen.add(last.alias()) && seen.size() <= ALIASES_MAX) {
+      var next = answerOnce(new DnsQuestion(last.alias(), question.type()));
+      if (next == null) {
+        return new DnsZoneAnswer(sections, 0, first.rule(), List.of(), last.alias());
+      }
+      sections = next.sections().withAliases(sections.answers());
+      last = next;
     }
+    return new DnsZoneAnswer(
+        sections,
+        0,
+        first.rule()
+            + "; "
+            + (last.alias() == null ? last.rule() : "the CNAME chain loops or is too long"),
+        last.endpoints(),
+        null);
+  }
 
-    /**
-     * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code
-     * till.shop.svc.cluster.local.lan}, and null for any other name. A pod's resolver tries such
-     * names before the real name. They are answered locally because forwarding fails while the
-     * upstream servers are unreachable, and some resolvers then never try the real name.
-     */
-    public @Nullable DnsZoneAnswer answerSearchPathName(DomainName name) {
-        if (name.isIn(ZoneSettings.CLUSTER_SET)) {
-            return null;
-        }
-        for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL, ZoneSettings.CLUSTER_SET)) {
-            for (var kind : List.of("svc", "pod")) {
-                if (Collections.indexOfSubList(
-                                name.labels(),
-                                Objects.requireNonNull(zone.prepend(List.of(kind))).labels())
-                        > 1) {
-                    return new DnsZoneAnswer(
-                            DnsResponseSections.empty(Rcode.NXDOMAIN),
-                            0,
-                            "the name is a cluster name with a search domain appended",
-                            List.of(),
-                            null);
-                }
-            }
-        }
-        return null;
+  /**
+   * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code
+   * till.shop.svc.cluster.local.lan}, and null for any other name. A pod's resolver tries such
+   * names before the real name. They are answered locally because forwarding fails while the
+   * upstream servers are unreachable, and some resolvers then never try the real name.
+   */
+  public @Nullable DnsZoneAnswer answerSearchPathName(DomainName name) {
+    if (name.isIn(ZoneSettings.CLUSTER_SET)) {
+      return null;
     }
+    for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL, ZoneSettings.CLUSTER_SET)) {
+      for (var kind : List.of("svc", "pod")) {
+        if (Collections.indexOfSubList(
+                name.labels(), Objects.requireNonNull(zone.prepend(List.of(kind))).labels())
+            > 1) {
+          return new DnsZoneAnswer(
+              DnsResponseSections.empty(Rcode.NXDOMAIN),
+              0,
+              "the name is a cluster name with a search domain appended",
+              List.of(),
+              null);
+        }
+      }
+    }
+    return null;
+  }
 
-    /**
-     * Answers a question for any name that {@link ZoneSettings#spansClusters} as if no other server
-     * had such names, for clients whose queries are never forwarded.
-     */
-    public DnsZoneAnswer answerGlobal(DnsQuestion question) {
-        return answerIn(
-                question.name().isIn(ZoneSettings.CLUSTER_SET)
-                        ? ZoneSettings.CLUSTER_SET
-                        : ZoneSettings.GLOBAL,
-                question);
-    }
+  /**
+   * Answers a question for any name that {@link ZoneSettings#spansClusters} as if no other server
+   * had such names, for clients whose queries are never forwarded.
+   */
+  public DnsZoneAnswer answerGlobal(DnsQuestion question) {
+    return answerIn(
+        question.name().isIn(ZoneSettings.CLUSTER_SET)
+            ? ZoneSettings.CLUSTER_SET
+            : ZoneSettings.GLOBAL,
+        question);
+  }
 
-    private @Nullable DnsZoneAnswer answerOnce(DnsQuestion question) {
-        var name = question.name();
-        if (name.isIn(ZoneSettings.CLUSTER_SET)) {
-            return directory.servesClusterSetName(name)
-                    ? answerIn(ZoneSettings.CLUSTER_SET, question)
-                    : null;
-        }
-        var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
-        if (!name.isIn(zone)) {
-            var address = name.toAddress();
-            return address == null ? null : cluster.reverse(question, address);
-        }
-        return zone.equals(ZoneSettings.GLOBAL) && !global.contains(name)
-                ? null
-                : answerIn(zone, question);
+  private @Nullable DnsZoneAnswer answerOnce(DnsQuestion question) {
+    var name = question.name();
+    if (name.isIn(ZoneSettings.CLUSTER_SET)) {
+      return directory.servesClusterSetName(name)
+          ? answerIn(ZoneSettings.CLUSTER_SET, question)
+          : null;
     }
+    var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
+    if (!name.isIn(zone)) {
+      var address = name.toAddress();
+      return address == null ? null : cluster.reverse(question, address);
+    }
+    return zone.equals(ZoneSettings.GLOBAL) && !global.contains(name)
+        ? null
+        : answerIn(zone, question);
+  }
 
-    private DnsZoneAnswer answerIn(DomainName zone, DnsQuestion question) {
-        var query = new ZoneAnswerBuilder(question, zone, settings.ttl());
-        var labels = question.name().relativeTo(zone);
-        if (labels.equals(ZoneAnswerBuilder.SERVER)) {
-            return query.addresses("the name refers to this DNS server", settings.addresses());
-        }
-        if (labels.equals(List.of(ZoneAnswerBuilder.SERVER.getLast()))) {
-            return query.noData("this name is only a parent of the DNS server's name");
-        }
-        if (zone.equals(ZoneSettings.CLUSTER_SET)) {
-            return new ClusterSetDnsZone(directory).answer(query);
-        }
-        return zone.equals(ZoneSettings.GLOBAL) ? global.answer(query) : cluster.answer(query);
+  private DnsZoneAnswer answerIn(DomainName zone, DnsQuestion question) {
+    var query = new ZoneAnswerBuilder(question, zone, settings.ttl());
+    var labels = question.name().relativeTo(zone);
+    if (labels.equals(ZoneAnswerBuilder.SERVER)) {
+      return query.addresses("the name refers to this DNS server", settings.addresses());
     }
+    if (labels.equals(List.of(ZoneAnswerBuilder.SERVER.getLast()))) {
+      return query.noData("this name is only a parent of the DNS server's name");
+    }
+    if (zone.equals(ZoneSettings.CLUSTER_SET)) {
+      return new ClusterSetDnsZone(directory).answer(query);
+    }
+    return zone.equals(ZoneSettings.GLOBAL) ? global.answer(query) : cluster.answer(query);
+  }
 }

@@ -14,28 +14,28 @@ import java.util.List;
  * @param addresses the addresses to which pods send DNS queries
  */
 public record ZoneSettings(DomainName domain, int ttl, List<IpAddress> addresses) {
-    /** The FabEdge-compatible DNS zone for Services that are visible to all clusters. */
-    public static final DomainName GLOBAL = DomainName.parse("global");
+  /** The FabEdge-compatible DNS zone for Services that are visible to all clusters. */
+  public static final DomainName GLOBAL = DomainName.parse("global");
 
-    /** The DNS zone of the Multi-Cluster Services API (KEP-1645). */
-    public static final DomainName CLUSTER_SET = DomainName.parse("clusterset.local");
+  /** The DNS zone of the Multi-Cluster Services API (KEP-1645). */
+  public static final DomainName CLUSTER_SET = DomainName.parse("clusterset.local");
 
-    private static final int DOMAIN_MAX = 100;
+  private static final int DOMAIN_MAX = 100;
 
-    public ZoneSettings {
-        addresses = List.copyOf(addresses);
-        if (domain.labels().isEmpty()
-                || spansClusters(domain)
-                || domain.toString().length() > DOMAIN_MAX) {
-            throw new IllegalArgumentException(
-                    ("invalid cluster domain '%s': use a name of at most %d"
-                                    + " characters outside the zones 'global' and 'clusterset.local', such as cluster.local")
-                            .formatted(domain, DOMAIN_MAX));
-        }
+  public ZoneSettings {
+    addresses = List.copyOf(addresses);
+    if (domain.labels().isEmpty()
+        || spansClusters(domain)
+        || domain.toString().length() > DOMAIN_MAX) {
+      throw new IllegalArgumentException(
+          ("invalid cluster domain '%s': use a name of at most %d characters outside the zones"
+                  + " 'global' and 'clusterset.local', such as cluster.local")
+              .formatted(domain, DOMAIN_MAX));
     }
+  }
 
-    /** Returns whether a name is in one of the zones for the Services of a cluster set. */
-    public static boolean spansClusters(DomainName name) {
-        return name.isIn(GLOBAL) || name.isIn(CLUSTER_SET);
-    }
+  /** Returns whether a name is in one of the zones for the Services of a cluster set. */
+  public static boolean spansClusters(DomainName name) {
+    return name.isIn(GLOBAL) || name.isIn(CLUSTER_SET);
+  }
 }

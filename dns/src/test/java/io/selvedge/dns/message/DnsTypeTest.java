@@ -10,14 +10,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DnsTypeTest {
-    @ParameterizedTest
-    @ValueSource(ints = {1, 28, 9_999, 32_769, 65_535})
-    void parsesTheNameOfEachType(int type) {
-        assertThat(DnsType.parse(DnsType.name(type))).isEqualTo(type);
-    }
+  @ParameterizedTest
+  @ValueSource(ints = {1, 28, 9_999, 32_769, 65_535})
+  void parsesTheNameOfEachType(int type) {
+    assertThat(DnsType.parse(DnsType.name(type))).isEqualTo(type);
+  }
 
-    @Test
-    void rejectsNumberThatExceedsSixteenBits() {
-        assertThatIllegalArgumentException().isThrownBy(() -> DnsType.parse("TYPE65536"));
-    }
+  @Test
+  void rejectsNumberThatExceedsSixteenBits() {
+    assertThatIllegalArgumentException().isThrownBy(() -> DnsType.parse("TYPE65536"));
+  }
 }

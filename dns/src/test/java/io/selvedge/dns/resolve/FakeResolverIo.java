@@ -25,133 +25,127 @@ import org.xbill.DNS.Message;
 
 /** Runs a DNS responder with a fake clock and fake upstream servers that the test controls. */
 final class FakeResolverIo implements ResolverIo {
-    static final DnsQueryOrigin.Client POD =
-            new DnsQueryOrigin.Client(IpAddress.parse("10.244.1.7"), true);
-    static final DnsQueryOrigin.Client EXTERNAL_CLIENT =
-            new DnsQueryOrigin.Client(IpAddress.parse("192.0.2.7"), false);
-    static final InetSocketAddress FIRST_UPSTREAM = new InetSocketAddress("192.0.2.1", 53);
-    static final InetSocketAddress SECOND_UPSTREAM = new InetSocketAddress("192.0.2.2", 53);
-    static final InetSocketAddress CORP_UPSTREAM = new InetSocketAddress("192.0.2.3", 53);
+  static final DnsQueryOrigin.Client POD =
+      new DnsQueryOrigin.Client(IpAddress.parse("10.244.1.7"), true);
+  static final DnsQueryOrigin.Client EXTERNAL_CLIENT =
+      new DnsQueryOrigin.Client(IpAddress.parse("192.0.2.7"), false);
+  static final InetSocketAddress FIRST_UPSTREAM = new InetSocketAddress("192.0.2.1", 53);
+  static final InetSocketAddress SECOND_UPSTREAM = new InetSocketAddress("192.0.2.2", 53);
+  static final InetSocketAddress CORP_UPSTREAM = new InetSocketAddress("192.0.2.3", 53);
 
-    final ServiceFixture plant = new ServiceFixture();
-    final DnsCounters counts = new DnsCounters();
-    final DnsResponder responder;
+  final ServiceFixture plant = new ServiceFixture();
+  final DnsCounters counts = new DnsCounters();
+  final DnsResponder responder;
 
-    /**
-     * The upstream queries that are still waiting for a response, in the order in which they were
-     * sent.
-     */
-    final List<UpstreamQuery> pending = new ArrayList<>();
+  /**
+   * The upstream queries that are still waiting for a response, in the order in which they were
+   * sent.
+   */
+  final List<UpstreamQuery> pending = new ArrayList<>();
 
-    private final DnsQuery query = new DnsQuery();
-    private final Random random = new Random(1);
-    private final TreeMap<Long, Runnable> timers = new TreeMap<>();
-    private long now = 1_000_000;
-    private long timerSequence;
+  private final DnsQuery query = new DnsQuery();
+  private final Random random = new Random(1);
+  private final TreeMap<Long, Runnable> timers = new TreeMap<>();
+  private long now = 1_000_000;
+  private long timerSequence;
 
-    record UpstreamQuery(
-            InetSocketAddress to,
-            boolean tcp,
-            Message query,
-            Consumer<byte @Nullable []> onResponse) {
-        void answer(int rcode, String... records) {
-            onResponse.accept(DnsJava.response(query, rcode, records).toWire());
-        }
+  record UpstreamQuery(
+      InetSocketAddress to, boolean tcp, Message query, Consumer<byte @Nullable []> onResponse) {
+    void answer(int rcode, String... records) {
+      onResponse.accept(DnsJava.response(query, rcode, records).toWire());
     }
+  }
 
-    /** A DNS client that records the responses to one query. */
-    record RecordingClient(DnsQueryOrigin.Client client, boolean isTcp, List<byte[]> responses)
-            implements DnsQueryOrigin {
-        @Override
-        public void send(byte[] response, int size) {
-            responses.add(Arrays.copyOf(response, size));
-        }
-
-        Message onlyResponse() {
-            assertThat(responses).hasSize(1);
-            return DnsJava.read(responses.getFirst());
-        }
-
-        String summary() {
-            return responses.isEmpty() ? "nothing" : DnsJava.summary(onlyResponse());
-        }
-    }
-
-    FakeResolverIo(boolean lastKnownGood, int podRate) {
-        this(lastKnownGood, podRate, "corp.example");
-    }
-
-    /** Creates a responder that forwards the given stub domain to {@link #CORP_UPSTREAM}. */
-    FakeResolverIo(boolean lastKnownGood, int podRate, String stubDomain) {
-        responder =
-                new DnsResponder(
-                        new ResolverSettings(
-                                DnsFixtures.ZONES,
-                                Map.of(DomainName.parse(stubDomain), List.of(CORP_UPSTREAM)),
-                                Duration.ofHours(1),
-                                lastKnownGood,
-                                podRate,
-                                10),
-                        plant.facts(),
-                        this,
-                        counts);
-        responder.upstreams().hostServers(List.of(FIRST_UPSTREAM, SECOND_UPSTREAM));
-    }
-
-    void addService(ServiceSpec service) {
-        plant.putService(service);
-        responder.update(plant.facts());
-    }
-
-    RecordingClient ask(String name) {
-        return ask(DnsJava.query(name, DnsType.A));
-    }
-
-    RecordingClient ask(Message message) {
-        return ask(POD, false, message.toWire());
-    }
-
-    RecordingClient ask(DnsQueryOrigin.Client client, boolean tcp, byte[] bytes) {
-        var receiver = new RecordingClient(client, tcp, new ArrayList<>());
-        System.arraycopy(bytes, 0, query.bytes(), 0, bytes.length);
-        responder.respond(query, bytes.length, receiver);
-        return receiver;
-    }
-
-    void advanceMillis(long millis) {
-        long until = now + millis;
-        while (!timers.isEmpty() && timers.firstKey() >> 20 <= until) {
-            now = timers.firstKey() >> 20;
-            timers.pollFirstEntry().getValue().run();
-        }
-        now = until;
-    }
-
+  /** A DNS client that records the responses to one query. */
+  record RecordingClient(DnsQueryOrigin.Client client, boolean isTcp, List<byte[]> responses)
+      implements DnsQueryOrigin {
     @Override
-    public long millis() {
-        return now;
+    public void send(byte[] response, int size) {
+      responses.add(Arrays.copyOf(response, size));
     }
 
-    @Override
-    public long random() {
-        return random.nextLong();
+    Message onlyResponse() {
+      assertThat(responses).hasSize(1);
+      return DnsJava.read(responses.getFirst());
     }
 
-    @Override
-    public Cancellable schedule(long millis, Runnable task) {
-        long key = (now + millis) << 20 | ++timerSequence;
-        timers.put(key, task);
-        return () -> timers.remove(key);
+    String summary() {
+      return responses.isEmpty() ? "nothing" : DnsJava.summary(onlyResponse());
     }
+  }
 
-    @Override
-    public Cancellable sendQuery(
-            InetSocketAddress upstream,
-            boolean tcp,
-            byte[] bytes,
-            Consumer<byte @Nullable []> receiver) {
-        var sent = new UpstreamQuery(upstream, tcp, DnsJava.read(bytes), receiver);
-        pending.add(sent);
-        return () -> pending.remove(sent);
+  FakeResolverIo(boolean lastKnownGood, int podRate) {
+    this(lastKnownGood, podRate, "corp.example");
+  }
+
+  /** Creates a responder that forwards the given stub domain to {@link #CORP_UPSTREAM}. */
+  FakeResolverIo(boolean lastKnownGood, int podRate, String stubDomain) {
+    responder =
+        new DnsResponder(
+            new ResolverSettings(
+                DnsFixtures.ZONES,
+                Map.of(DomainName.parse(stubDomain), List.of(CORP_UPSTREAM)),
+                Duration.ofHours(1),
+                lastKnownGood,
+                podRate,
+                10),
+            plant.facts(),
+            this,
+            counts);
+    responder.upstreams().hostServers(List.of(FIRST_UPSTREAM, SECOND_UPSTREAM));
+  }
+
+  void addService(ServiceSpec service) {
+    plant.putService(service);
+    responder.update(plant.facts());
+  }
+
+  RecordingClient ask(String name) {
+    return ask(DnsJava.query(name, DnsType.A));
+  }
+
+  RecordingClient ask(Message message) {
+    return ask(POD, false, message.toWire());
+  }
+
+  RecordingClient ask(DnsQueryOrigin.Client client, boolean tcp, byte[] bytes) {
+    var receiver = new RecordingClient(client, tcp, new ArrayList<>());
+    System.arraycopy(bytes, 0, query.bytes(), 0, bytes.length);
+    responder.respond(query, bytes.length, receiver);
+    return receiver;
+  }
+
+  void advanceMillis(long millis) {
+    long until = now + millis;
+    while (!timers.isEmpty() && timers.firstKey() >> 20 <= until) {
+      now = timers.firstKey() >> 20;
+      timers.pollFirstEntry().getValue().run();
     }
+    now = until;
+  }
+
+  @Override
+  public long millis() {
+    return now;
+  }
+
+  @Override
+  public long random() {
+    return random.nextLong();
+  }
+
+  @Override
+  public Cancellable schedule(long millis, Runnable task) {
+    long key = (now + millis) << 20 | ++timerSequence;
+    timers.put(key, task);
+    return () -> timers.remove(key);
+  }
+
+  @Override
+  public Cancellable sendQuery(
+      InetSocketAddress upstream, boolean tcp, byte[] bytes, Consumer<byte @Nullable []> receiver) {
+    var sent = new UpstreamQuery(upstream, tcp, DnsJava.read(bytes), receiver);
+    pending.add(sent);
+    return () -> pending.remove(sent);
+  }
 }

@@ -14,62 +14,61 @@ import java.util.stream.IntStream;
 
 /** Creates services for DNS tests, all in the namespace {@code shop}. */
 public final class DnsFixtures {
-    public static final ZoneSettings ZONES =
-            new ZoneSettings(
-                    DomainName.parse("cluster.local"), 30, List.of(IpAddress.parse("127.0.0.1")));
+  public static final ZoneSettings ZONES =
+      new ZoneSettings(
+          DomainName.parse("cluster.local"), 30, List.of(IpAddress.parse("127.0.0.1")));
 
-    private DnsFixtures() {}
+  private DnsFixtures() {}
 
-    /**
-     * Returns a global service with the port {@code web}. The service is headless if {@code
-     * addresses} is empty.
-     */
-    public static ServiceSpec service(String name, List<String> addresses, Pod... pods) {
-        return service(name, addresses, "", false, List.of(pods));
-    }
+  /**
+   * Returns a global service with the port {@code web}. The service is headless if {@code
+   * addresses} is empty.
+   */
+  public static ServiceSpec service(String name, List<String> addresses, Pod... pods) {
+    return service(name, addresses, "", false, List.of(pods));
+  }
 
-    public static ServiceSpec alias(String name, String target) {
-        return service(name, List.of(), target, false, List.of());
-    }
+  public static ServiceSpec alias(String name, String target) {
+    return service(name, List.of(), target, false, List.of());
+  }
 
-    /** Returns a headless service with {@code size} endpoints outside the fabric. */
-    public static ServiceSpec largeService(String name, int size) {
-        return service(
-                name,
-                List.of(),
-                "",
-                false,
-                IntStream.range(0, size)
-                        .mapToObj(i ->
-                                new Pod(
-                                        null,
-                                        "",
-                                        IpAddress.parse(
-                                                "172.16.%d.%d".formatted(i / 250, 1 + i % 250)),
-                                        ServiceSpec.PodAttributes.DEFAULT))
-                        .toList());
-    }
+  /** Returns a headless service with {@code size} endpoints outside the fabric. */
+  public static ServiceSpec largeService(String name, int size) {
+    return service(
+        name,
+        List.of(),
+        "",
+        false,
+        IntStream.range(0, size)
+            .mapToObj(i ->
+                new Pod(
+                    null,
+                    "",
+                    IpAddress.parse("172.16.%d.%d".formatted(i / 250, 1 + i % 250)),
+                    ServiceSpec.PodAttributes.DEFAULT))
+            .toList());
+  }
 
-    static ServiceSpec service(
-            String name, List<String> addresses, String target, boolean unready, List<Pod> pods) {
-        return new ServiceSpec(
-                "shop",
-                name,
-                addresses.stream().map(IpAddress::parse).toList(),
-                new TreeSet<>(List.of(new ServiceSpec.Port("web", "TCP", 80, 8080, 0))),
-                0,
-                ServiceSpec.TrafficDistribution.EVEN,
-                new TreeSet<>(pods),
-                new ServiceSpec.Options(
-                        new TreeMap<>(),
-                        List.of(),
-                        false,
-                        false,
-                        unready,
-                        target,
-                        true,
-                        false,
-                        ServiceExposure.NONE,
-                        null));
-    }
+  static ServiceSpec service(
+      String name, List<String> addresses, String target, boolean unready, List<Pod> pods) {
+    return new ServiceSpec(
+        "shop",
+        name,
+        addresses.stream().map(IpAddress::parse).toList(),
+        new TreeSet<>(List.of(new ServiceSpec.Port("web", "TCP", 80, 8080, 0))),
+        0,
+        ServiceSpec.TrafficDistribution.EVEN,
+        new TreeSet<>(pods),
+        new ServiceSpec.Options(
+            new TreeMap<>(),
+            List.of(),
+            false,
+            false,
+            unready,
+            target,
+            true,
+            false,
+            ServiceExposure.NONE,
+            null));
+  }
 }

@@ -30,172 +30,166 @@ import org.junit.jupiter.params.provider.ValueSource;
  * real CoreDNS.
  */
 class LocalDnsZonesTest {
-    private static final String TILL = "till.shop.svc.cluster.local";
-    private static final String GLOBAL = "till.shop.svc.global";
+  private static final String TILL = "till.shop.svc.cluster.local";
+  private static final String GLOBAL = "till.shop.svc.global";
 
-    private final ServiceFixture plant = new ServiceFixture();
+  private final ServiceFixture plant = new ServiceFixture();
 
-    @Test
-    void ordersGlobalEndpointsByProximityAndHealth() {
-        plant.putService(
-                DnsFixtures.service(
-                        "till", List.of(), pod(18), pod(17), pod(16), pod(3), pod(2), pod(1)));
-        assertThat(nodes(GLOBAL)).containsExactly(1, 2, 16, 17, 18, 3);
+  @Test
+  void ordersGlobalEndpointsByProximityAndHealth() {
+    plant.putService(
+        DnsFixtures.service("till", List.of(), pod(18), pod(17), pod(16), pod(3), pod(2), pod(1)));
+    assertThat(nodes(GLOBAL)).containsExactly(1, 2, 16, 17, 18, 3);
 
-        plant.link(2, DampedPeerState.State.DOWN, 0);
-        plant.link(16, DampedPeerState.State.FLAPPING, 0);
-        assertThat(nodes(GLOBAL)).containsExactly(1, 17, 18, 16, 2, 3);
-        assertThat(nodes("beijing." + GLOBAL))
-                .isEqualTo(nodes("till.shop.beijing.global"))
-                .isEqualTo(nodes(GLOBAL));
-        assertThat(ask("shanghai." + GLOBAL, DnsType.A).sections().rcode())
-                .isEqualTo(Rcode.NXDOMAIN);
+    plant.link(2, DampedPeerState.State.DOWN, 0);
+    plant.link(16, DampedPeerState.State.FLAPPING, 0);
+    assertThat(nodes(GLOBAL)).containsExactly(1, 17, 18, 16, 2, 3);
+    assertThat(nodes("beijing." + GLOBAL))
+        .isEqualTo(nodes("till.shop.beijing.global"))
+        .isEqualTo(nodes(GLOBAL));
+    assertThat(ask("shanghai." + GLOBAL, DnsType.A).sections().rcode()).isEqualTo(Rcode.NXDOMAIN);
+  }
+
+  @Test
+  void ranksHealthyEndpointsEquallyInClusterDomain() {
+    plant.putService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(18)));
+    plant.link(2, DampedPeerState.State.DOWN, 0);
+
+    assertThat(nodes(TILL)).containsExactly(1, 18, 2);
+    assertThat(ask(TILL, DnsType.A).rotatable()).isEqualTo(2);
+    assertThat(values("_web._tcp." + TILL, DnsType.SRV))
+        .containsExactly(
+            "0 33 8080 10-244-1-7.%s.".formatted(TILL),
+            "0 33 8080 10-244-18-7.%s.".formatted(TILL),
+            "1 33 8080 10-244-2-7.%s.".formatted(TILL));
+  }
+
+  @Test
+  void updatesHostnameAndPtrRecordsWhenPodMoves() {
+    plant.putService(DnsFixtures.service("till", List.of(), pod(2, hostname("till-2"))));
+    plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
+    plant.claims(1, ServiceFixture.entry("till-2", "10.244.1.9", ReportedState.READY));
+
+    for (var name : List.of(TILL, "till-2." + TILL, "till-2.beijing." + GLOBAL)) {
+      assertThat(values(name, DnsType.A)).containsExactly("10.244.1.9");
     }
+    assertThat(values("9.1.244.10.in-addr.arpa", DnsType.PTR))
+        .containsExactly("till-2." + TILL + ".");
+    assertThat(ask("7.2.244.10.in-addr.arpa", DnsType.PTR).sections().rcode())
+        .isEqualTo(Rcode.NXDOMAIN);
+  }
 
-    @Test
-    void ranksHealthyEndpointsEquallyInClusterDomain() {
-        plant.putService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(18)));
-        plant.link(2, DampedPeerState.State.DOWN, 0);
+  @Test
+  void omitsDeletedPodEvenIfUnreadyPodsArePublished() {
+    var unready =
+        ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.EndpointCondition.UNREADY);
+    plant.putService(
+        DnsFixtures.service(
+            "till", List.of(), "", true, List.of(pod(1, unready), pod(2, unready))));
+    plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
 
-        assertThat(nodes(TILL)).containsExactly(1, 18, 2);
-        assertThat(ask(TILL, DnsType.A).rotatable()).isEqualTo(2);
-        assertThat(values("_web._tcp." + TILL, DnsType.SRV))
-                .containsExactly(
-                        "0 33 8080 10-244-1-7.%s.".formatted(TILL),
-                        "0 33 8080 10-244-18-7.%s.".formatted(TILL),
-                        "1 33 8080 10-244-2-7.%s.".formatted(TILL));
+    assertThat(nodes(TILL)).containsExactly(1);
+  }
+
+  @Test
+  void requiresLabelForGlobalName() {
+    plant.putService(ServiceFixture.till(pod(1)));
+
+    assertThat(values(TILL, DnsType.A)).containsExactly("10.96.0.5");
+    assertThat(ask(GLOBAL, DnsType.A).rule()).contains("fabedge.io/global-service");
+  }
+
+  @Test
+  void resolvesPtrRecordOfEveryClusterIp() {
+    for (int i = 1; i < 250; i++) {
+      plant.putService(DnsFixtures.service("s" + i, List.of("10.96.0." + i)));
     }
-
-    @Test
-    void updatesHostnameAndPtrRecordsWhenPodMoves() {
-        plant.putService(DnsFixtures.service("till", List.of(), pod(2, hostname("till-2"))));
-        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
-        plant.claims(1, ServiceFixture.entry("till-2", "10.244.1.9", ReportedState.READY));
-
-        for (var name : List.of(TILL, "till-2." + TILL, "till-2.beijing." + GLOBAL)) {
-            assertThat(values(name, DnsType.A)).containsExactly("10.244.1.9");
-        }
-        assertThat(values("9.1.244.10.in-addr.arpa", DnsType.PTR))
-                .containsExactly("till-2." + TILL + ".");
-        assertThat(ask("7.2.244.10.in-addr.arpa", DnsType.PTR).sections().rcode())
-                .isEqualTo(Rcode.NXDOMAIN);
+    plant.putService(DnsFixtures.largeService("crowd", 500));
+    var facts = plant.facts();
+    for (int i = 1; i < 250; i++) {
+      assertThat(values(i + ".0.96.10.in-addr.arpa", DnsType.PTR))
+          .containsExactly("s%d.shop.svc.cluster.local.".formatted(i));
+      assertThat(facts.services().candidatesAt(IpAddress.parse("10.96.0." + i)))
+          .containsExactly("shop/s" + i);
     }
+  }
 
-    @Test
-    void omitsDeletedPodEvenIfUnreadyPodsArePublished() {
-        var unready =
-                ServiceSpec.PodAttributes.DEFAULT.withCondition(
-                        ServiceSpec.EndpointCondition.UNREADY);
-        plant.putService(
-                DnsFixtures.service(
-                        "till", List.of(), "", true, List.of(pod(1, unready), pod(2, unready))));
-        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "example.org",
+        "local",
+        "8.8.8.8.in-addr.arpa",
+        "96.10.in-addr.arpa",
+        "05.0.96.10.in-addr.arpa",
+        "notcluster.local",
+        "global.example"
+      })
+  void doesNotAnswerExternalNames(String name) {
+    assertThat(
+            new LocalDnsZones(DnsFixtures.ZONES, plant.facts())
+                .answer(new DnsQuestion(DomainName.parse(name), DnsType.A)))
+        .isNull();
+  }
 
-        assertThat(nodes(TILL)).containsExactly(1);
-    }
+  @Test
+  void toleratesCnameLoopsAndInvalidNames() {
+    plant.putService(DnsFixtures.alias("one", "other.shop.svc.cluster.local"));
+    plant.putService(DnsFixtures.alias("other", "one.shop.svc.cluster.local."));
+    plant.putService(DnsFixtures.alias("bad", "a..b"));
+    plant.putService(
+        DnsFixtures.service("till", List.of(), pod(1, hostname("x".repeat(64))), pod(2)));
 
-    @Test
-    void requiresLabelForGlobalName() {
-        plant.putService(ServiceFixture.till(pod(1)));
+    assertThat(values("one.shop.svc.cluster.local", DnsType.A)).hasSize(2);
+    assertThat(ask("one.shop.svc.cluster.local", DnsType.A).alias()).isNull();
+    assertThat(ask("bad.shop.svc.cluster.local", DnsType.A).sections().rcode())
+        .isEqualTo(Rcode.NXDOMAIN);
+    assertThat(values(TILL, DnsType.SRV)).hasSize(1);
+  }
 
-        assertThat(values(TILL, DnsType.A)).containsExactly("10.96.0.5");
-        assertThat(ask(GLOBAL, DnsType.A).rule()).contains("fabedge.io/global-service");
-    }
+  @ParameterizedTest
+  @CsvSource({
+    "fd00::7, fd00--7",
+    "fd00:0:0:1::, fd00-0-0-1--0",
+    "fd00:0:1:2:3:4:5:6, fd00-0-1-2-3-4-5-6",
+    "fd00:10::1:0:0:7, fd00-10--1-0-0-7"
+  })
+  void namesIpv6EndpointByCompressedAddress(String address, String label) {
+    plant.putService(
+        DnsFixtures.service(
+            "till",
+            List.of(),
+            new ServiceSpec.Pod(
+                null, "", IpAddress.parse(address), ServiceSpec.PodAttributes.DEFAULT)));
 
-    @Test
-    void resolvesPtrRecordOfEveryClusterIp() {
-        for (int i = 1; i < 250; i++) {
-            plant.putService(DnsFixtures.service("s" + i, List.of("10.96.0." + i)));
-        }
-        plant.putService(DnsFixtures.largeService("crowd", 500));
-        var facts = plant.facts();
-        for (int i = 1; i < 250; i++) {
-            assertThat(values(i + ".0.96.10.in-addr.arpa", DnsType.PTR))
-                    .containsExactly("s%d.shop.svc.cluster.local.".formatted(i));
-            assertThat(facts.services().candidatesAt(IpAddress.parse("10.96.0." + i)))
-                    .containsExactly("shop/s" + i);
-        }
-    }
+    assertThat(values(label + "." + TILL, DnsType.AAAA))
+        .containsExactly(IpAddress.parse(address).toString());
+  }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "example.org",
-                "local",
-                "8.8.8.8.in-addr.arpa",
-                "96.10.in-addr.arpa",
-                "05.0.96.10.in-addr.arpa",
-                "notcluster.local",
-                "global.example"
-            })
-    void doesNotAnswerExternalNames(String name) {
-        assertThat(
-                        new LocalDnsZones(DnsFixtures.ZONES, plant.facts())
-                                .answer(new DnsQuestion(DomainName.parse(name), DnsType.A)))
-                .isNull();
-    }
+  private static ServiceSpec.PodAttributes hostname(String name) {
+    return new ServiceSpec.PodAttributes(
+        ServiceSpec.EndpointCondition.READY,
+        "",
+        name,
+        List.of(),
+        List.of(),
+        new TreeMap<>(),
+        Collections.emptySortedSet());
+  }
 
-    @Test
-    void toleratesCnameLoopsAndInvalidNames() {
-        plant.putService(DnsFixtures.alias("one", "other.shop.svc.cluster.local"));
-        plant.putService(DnsFixtures.alias("other", "one.shop.svc.cluster.local."));
-        plant.putService(DnsFixtures.alias("bad", "a..b"));
-        plant.putService(
-                DnsFixtures.service("till", List.of(), pod(1, hostname("x".repeat(64))), pod(2)));
+  private DnsZoneAnswer ask(String name, int type) {
+    return Objects.requireNonNull(
+        new LocalDnsZones(DnsFixtures.ZONES, plant.facts())
+            .answer(new DnsQuestion(DomainName.parse(name), type)));
+  }
 
-        assertThat(values("one.shop.svc.cluster.local", DnsType.A)).hasSize(2);
-        assertThat(ask("one.shop.svc.cluster.local", DnsType.A).alias()).isNull();
-        assertThat(ask("bad.shop.svc.cluster.local", DnsType.A).sections().rcode())
-                .isEqualTo(Rcode.NXDOMAIN);
-        assertThat(values(TILL, DnsType.SRV)).hasSize(1);
-    }
+  private List<String> values(String name, int type) {
+    return ask(name, type).sections().answers().stream().map(ResourceRecord::value).toList();
+  }
 
-    @ParameterizedTest
-    @CsvSource({
-        "fd00::7, fd00--7",
-        "fd00:0:0:1::, fd00-0-0-1--0",
-        "fd00:0:1:2:3:4:5:6, fd00-0-1-2-3-4-5-6",
-        "fd00:10::1:0:0:7, fd00-10--1-0-0-7"
-    })
-    void namesIpv6EndpointByCompressedAddress(String address, String label) {
-        plant.putService(
-                DnsFixtures.service(
-                        "till",
-                        List.of(),
-                        new ServiceSpec.Pod(
-                                null,
-                                "",
-                                IpAddress.parse(address),
-                                ServiceSpec.PodAttributes.DEFAULT)));
-
-        assertThat(values(label + "." + TILL, DnsType.AAAA))
-                .containsExactly(IpAddress.parse(address).toString());
-    }
-
-    private static ServiceSpec.PodAttributes hostname(String name) {
-        return new ServiceSpec.PodAttributes(
-                ServiceSpec.EndpointCondition.READY,
-                "",
-                name,
-                List.of(),
-                List.of(),
-                new TreeMap<>(),
-                Collections.emptySortedSet());
-    }
-
-    private DnsZoneAnswer ask(String name, int type) {
-        return Objects.requireNonNull(
-                new LocalDnsZones(DnsFixtures.ZONES, plant.facts())
-                        .answer(new DnsQuestion(DomainName.parse(name), type)));
-    }
-
-    private List<String> values(String name, int type) {
-        return ask(name, type).sections().answers().stream().map(ResourceRecord::value).toList();
-    }
-
-    private List<Integer> nodes(String name) {
-        return values(name, DnsType.A).stream()
-                .map(address -> Integer.valueOf(address.split("\\.", -1)[2]))
-                .toList();
-    }
+  private List<Integer> nodes(String name) {
+    return values(name, DnsType.A).stream()
+        .map(address -> Integer.valueOf(address.split("\\.", -1)[2]))
+        .toList();
+  }
 }

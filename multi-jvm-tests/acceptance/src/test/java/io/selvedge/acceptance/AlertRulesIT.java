@@ -14,29 +14,29 @@ import org.junit.jupiter.api.Test;
 /** Tests with {@code promtool} the alert rules that {@link OperationsIT} does not trigger. */
 @Tag("lab")
 class AlertRulesIT {
-    static final Set<String> TESTED_ALERTS =
-            Set.of(
-                    "SelvedgeConfirmationRequired",
-                    "SelvedgeIntentUnreadable",
-                    "SelvedgeConntrackTableFull",
-                    "SelvedgePodAddressesLow",
-                    "SelvedgeHeapNearlyFull",
-                    "SelvedgeNearCapacity",
-                    "SelvedgeClusterUnreachable",
-                    "SelvedgeClusterRelayed",
-                    "SelvedgeClusterNotAdmitted",
-                    "SelvedgeClusterRecordsRejected");
+  static final Set<String> TESTED_ALERTS =
+      Set.of(
+          "SelvedgeConfirmationRequired",
+          "SelvedgeIntentUnreadable",
+          "SelvedgeConntrackTableFull",
+          "SelvedgePodAddressesLow",
+          "SelvedgeHeapNearlyFull",
+          "SelvedgeNearCapacity",
+          "SelvedgeClusterUnreachable",
+          "SelvedgeClusterRelayed",
+          "SelvedgeClusterNotAdmitted",
+          "SelvedgeClusterRecordsRejected");
 
-    @Test
-    void alertsFireOnlyWhileTheirConditionPersists() throws Exception {
-        var tests = Path.of("../../deploy/validation/alert-tests.yaml");
-        assertThat(Files.readString(tests)).contains(TESTED_ALERTS);
+  @Test
+  void alertsFireOnlyWhileTheirConditionPersists() throws Exception {
+    var tests = Path.of("../../deploy/validation/alert-tests.yaml");
+    assertThat(Files.readString(tests)).contains(TESTED_ALERTS);
 
-        var promtool =
-                new ProcessBuilder("promtool", "test", "rules", tests.toString())
-                        .redirectErrorStream(true)
-                        .start();
-        var output = new String(promtool.getInputStream().readAllBytes(), UTF_8);
-        assertThat(promtool.waitFor()).as(output).isZero();
-    }
+    var promtool =
+        new ProcessBuilder("promtool", "test", "rules", tests.toString())
+            .redirectErrorStream(true)
+            .start();
+    var output = new String(promtool.getInputStream().readAllBytes(), UTF_8);
+    assertThat(promtool.waitFor()).as(output).isZero();
+  }
 }

@@ -35,171 +35,166 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("lab")
 class CloudAgentIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final Path EXAMPLE =
-            LabUnderTest.checkout()
-                    .resolve("examples")
-                    .resolve(System.getProperty("cloud", "flannel"));
-    private static final Map<String, String> HOSTS =
-            Map.of("cloud1", "10.99.1.2", "cloud2", "10.99.1.3", "edge1", "192.168.50.11");
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Path EXAMPLE =
+      LabUnderTest.checkout().resolve("examples").resolve(System.getProperty("cloud", "flannel"));
+  private static final Map<String, String> HOSTS =
+      Map.of("cloud1", "10.99.1.2", "cloud2", "10.99.1.3", "edge1", "192.168.50.11");
 
-    /**
-     * A shell script that sends UDP datagrams to the given address until the listener at exactly
-     * that address replies.
-     */
-    private static final String UDP_CLIENT_SCRIPT =
-            "until read -rt 0.3 -N 1 <&3 2>/dev/null; do echo >&3; done 3<>/dev/udp/$0/9100";
+  /**
+   * A shell script that sends UDP datagrams to the given address until the listener at exactly that
+   * address replies.
+   */
+  private static final String UDP_CLIENT_SCRIPT =
+      "until read -rt 0.3 -N 1 <&3 2>/dev/null; do echo >&3; done 3<>/dev/udp/$0/9100";
 
-    private static final String UDP_SERVER_SCRIPT =
-            "$s = IO::Socket::INET->new(LocalAddr => \"$ARGV[0]:9100\", Proto => 'udp'); $s->send('!') while $s->recv($_, 9)";
+  private static final String UDP_SERVER_SCRIPT =
+      "$s = IO::Socket::INET->new(LocalAddr => \"$ARGV[0]:9100\", Proto => 'udp'); $s->send('!')"
+          + " while $s->recv($_, 9)";
 
-    private final LabUnderTest fabric = LabUnderTest.up("agents", EXAMPLE);
-    private final Lab lab = fabric.lab();
+  private final LabUnderTest fabric = LabUnderTest.up("agents", EXAMPLE);
+  private final Lab lab = fabric.lab();
 
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @AfterEach
-    void down() {
-        fabric.close();
+  @AfterEach
+  void down() {
+    fabric.close();
+  }
+
+  @Test
+  void reachesEdgesOverOverlayAndHostGatewayRoutes() throws IOException {
+    for (var host : HOSTS.entrySet()) {
+      new ProcessBuilder(
+              lab.netns(host.getKey())
+                  .command(
+                      List.of(
+                          "perl", "-MIO::Socket::INET", "-e", UDP_SERVER_SCRIPT, host.getValue())))
+          .start();
     }
-
-    @Test
-    void reachesEdgesOverOverlayAndHostGatewayRoutes() throws IOException {
-        for (var host : HOSTS.entrySet()) {
-            new ProcessBuilder(
-                            lab.netns(host.getKey())
-                                    .command(
-                                            List.of(
-                                                    "perl",
-                                                    "-MIO::Socket::INET",
-                                                    "-e",
-                                                    UDP_SERVER_SCRIPT,
-                                                    host.getValue())))
-                    .start();
-        }
-        try (var cloudPinger = fabric.ping("cloud2", "cloud1")) {
-            checkConnectivityInAllDirections();
-            checkNodePortsReachEdgePods();
-            checkLabelBlocksCloudAccess();
-            assertThat(LabUnderTest.stop(cloudPinger).lost())
-                    .as("pings lost between the cloud nodes")
-                    .isZero();
-        }
-        checkRoutesFollowConnectorHealth();
-        checkDroppedForwardingIsReported();
-        assertThat(fabric.clearTextPackets()).isZero();
-
-        switchToHostGatewayRoutes();
-        checkConnectivityInAllDirections();
-        checkNodePortsReachEdgePods();
-        var counters = lab.counters().read();
-        assertThat(counters.remove("box-cloud frames"))
-                .as("cleartext packets on the cloud LAN")
-                .isPositive();
-        assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
+    try (var cloudPinger = fabric.ping("cloud2", "cloud1")) {
+      checkConnectivityInAllDirections();
+      checkNodePortsReachEdgePods();
+      checkLabelBlocksCloudAccess();
+      assertThat(LabUnderTest.stop(cloudPinger).lost())
+          .as("pings lost between the cloud nodes")
+          .isZero();
     }
+    checkRoutesFollowConnectorHealth();
+    checkDroppedForwardingIsReported();
+    assertThat(fabric.clearTextPackets()).isZero();
 
-    @Test
-    void reportsMissingOverlayDeviceButNotEdgeThatIsSwitchedOff() {
-        assertThat(lab.awaitHealthy(TIMEOUT)).as(fabric::diagnostics).isTrue();
-        lab.cut(NetworkPartition.of("cloud1", "edge1"));
-        awaitHealthyFor("cloud2", Duration.ofSeconds(35));
-        lab.healAll();
-        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
+    switchToHostGatewayRoutes();
+    checkConnectivityInAllDirections();
+    checkNodePortsReachEdgePods();
+    var counters = lab.counters().read();
+    assertThat(counters.remove("box-cloud frames"))
+        .as("cleartext packets on the cloud LAN")
+        .isPositive();
+    assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
+  }
 
-        boolean calico = EXAMPLE.endsWith("calico");
-        var device = calico ? "vxlan.calico" : "flannel.1";
-        fabric.run("cloud2", "ip", "link", "del", device);
-        awaitFault("cloud2", "edges", "no working next hop");
-        await().atMost(TIMEOUT).until(() -> fabric.status("cloud2").health().equals("down"));
+  @Test
+  void reportsMissingOverlayDeviceButNotEdgeThatIsSwitchedOff() {
+    assertThat(lab.awaitHealthy(TIMEOUT)).as(fabric::diagnostics).isTrue();
+    lab.cut(NetworkPartition.of("cloud1", "edge1"));
+    awaitHealthyFor("cloud2", Duration.ofSeconds(35));
+    lab.healAll();
+    assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
 
-        fabric.run("cloud1", "ip", "link", "del", device);
-        if (calico) {
-            awaitFault("cloud1", "cloud-cni", "tunnel address");
-        }
-        // The edge still reaches the connector's pods.
-        awaitHealthyFor("edge1", Duration.ofSeconds(20));
+    boolean calico = EXAMPLE.endsWith("calico");
+    var device = calico ? "vxlan.calico" : "flannel.1";
+    fabric.run("cloud2", "ip", "link", "del", device);
+    awaitFault("cloud2", "edges", "no working next hop");
+    await().atMost(TIMEOUT).until(() -> fabric.status("cloud2").health().equals("down"));
+
+    fabric.run("cloud1", "ip", "link", "del", device);
+    if (calico) {
+      awaitFault("cloud1", "cloud-cni", "tunnel address");
     }
+    // The edge still reaches the connector's pods.
+    awaitHealthyFor("edge1", Duration.ofSeconds(20));
+  }
 
-    /** Waits until the node has been healthy without interruption for the given time. */
-    private void awaitHealthyFor(String node, Duration time) {
-        var lastSeen = new ConcurrentHashMap<String, Instant>();
-        try {
-            await().during(time)
-                    .atMost(TIMEOUT)
-                    .until(() -> {
-                        var status = fabric.status(node);
-                        if (!status.isHealthy()) {
-                            lastSeen.put(status.describeHealth(), Instant.now());
-                        }
-                        return status.isHealthy();
-                    });
-        } catch (ConditionTimeoutException timeout) {
-            throw new AssertionError(
-                    "%s was not healthy for %s; its problems and when they were last seen: %s\n%s"
-                            .formatted(node, time, lastSeen, fabric.diagnostics()),
-                    timeout);
-        }
-    }
-
-    /** Flannel accepts its whole network in the chain, so only a rule can block its traffic. */
-    private void checkDroppedForwardingIsReported() {
-        boolean calico = EXAMPLE.endsWith("calico");
-        var rule = "iptables -%s FORWARD -i flannel.1 -j DROP";
-        fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD DROP" : rule.formatted("I"));
-        awaitFault("cloud1", "relay", "chain FORWARD");
-
-        fabric.run(
-                "cloud1", "sh", "-c", calico ? "iptables -P FORWARD ACCEPT" : rule.formatted("D"));
-    }
-
-    private void awaitFault(String node, String component, String expected) {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(fabric.status(node).faults().get(component)).contains(expected));
-    }
-
-    private void checkConnectivityInAllDirections() {
-        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
-        for (var cloud : List.of("cloud1", "cloud2")) {
-            for (var pair : List.of(List.of(cloud, "edge1"), List.of("edge1", cloud))) {
-                var from = pair.getFirst();
-                var pod = lab.podAddress(pair.getLast() + "-a");
-                fabric.run(from + "-a", "fping", "-r8", pod);
-                fabric.run(from, "fping", "-r8", pod);
-                assertThat(
-                                fabric.run(
-                                        pair.getLast(),
-                                        "conntrack",
-                                        "-L",
-                                        "-s",
-                                        lab.podAddress(from + "-a"),
-                                        "-d",
-                                        pod))
-                        .as("the packet arrives with the source address of the pod")
-                        .isNotBlank();
-                fabric.run(
-                        from + "-a",
-                        "timeout",
-                        "30",
-                        "bash",
-                        "-c",
-                        UDP_CLIENT_SCRIPT,
-                        Objects.requireNonNull(HOSTS.get(pair.getLast())));
+  /** Waits until the node has been healthy without interruption for the given time. */
+  private void awaitHealthyFor(String node, Duration time) {
+    var lastSeen = new ConcurrentHashMap<String, Instant>();
+    try {
+      await()
+          .during(time)
+          .atMost(TIMEOUT)
+          .until(() -> {
+            var status = fabric.status(node);
+            if (!status.isHealthy()) {
+              lastSeen.put(status.describeHealth(), Instant.now());
             }
-        }
+            return status.isHealthy();
+          });
+    } catch (ConditionTimeoutException timeout) {
+      throw new AssertionError(
+          "%s was not healthy for %s; its problems and when they were last seen: %s\n%s"
+              .formatted(node, time, lastSeen, fabric.diagnostics()),
+          timeout);
     }
+  }
 
-    /**
-     * Checks that a node port that is published with kube-proxy style NAT rules reaches an edge
-     * pod.
-     */
-    private void checkNodePortsReachEdgePods() {
-        var pod = lab.podAddress("edge1-a");
-        for (var cloud : List.of("cloud1", "cloud2")) {
-            fabric.run(
-                    cloud,
-                    "nft",
+  /** Flannel accepts its whole network in the chain, so only a rule can block its traffic. */
+  private void checkDroppedForwardingIsReported() {
+    boolean calico = EXAMPLE.endsWith("calico");
+    var rule = "iptables -%s FORWARD -i flannel.1 -j DROP";
+    fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD DROP" : rule.formatted("I"));
+    awaitFault("cloud1", "relay", "chain FORWARD");
+
+    fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD ACCEPT" : rule.formatted("D"));
+  }
+
+  private void awaitFault(String node, String component, String expected) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(fabric.status(node).faults().get(component)).contains(expected));
+  }
+
+  private void checkConnectivityInAllDirections() {
+    assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
+    for (var cloud : List.of("cloud1", "cloud2")) {
+      for (var pair : List.of(List.of(cloud, "edge1"), List.of("edge1", cloud))) {
+        var from = pair.getFirst();
+        var pod = lab.podAddress(pair.getLast() + "-a");
+        fabric.run(from + "-a", "fping", "-r8", pod);
+        fabric.run(from, "fping", "-r8", pod);
+        assertThat(
+                fabric.run(
+                    pair.getLast(),
+                    "conntrack",
+                    "-L",
+                    "-s",
+                    lab.podAddress(from + "-a"),
+                    "-d",
+                    pod))
+            .as("the packet arrives with the source address of the pod")
+            .isNotBlank();
+        fabric.run(
+            from + "-a",
+            "timeout",
+            "30",
+            "bash",
+            "-c",
+            UDP_CLIENT_SCRIPT,
+            Objects.requireNonNull(HOSTS.get(pair.getLast())));
+      }
+    }
+  }
+
+  /**
+   * Checks that a node port that is published with kube-proxy style NAT rules reaches an edge pod.
+   */
+  private void checkNodePortsReachEdgePods() {
+    var pod = lab.podAddress("edge1-a");
+    for (var cloud : List.of("cloud1", "cloud2")) {
+      fabric.run(
+          cloud,
+          "nft",
 """
 table ip proxy {
   chain in { type nat hook prerouting priority dstnat; tcp dport 30080 meta mark set 0x4000 dnat to %s; }
@@ -207,87 +202,86 @@ table ip proxy {
   chain own { type filter hook input priority 0; tcp dport 30080 drop; }
 }\
 """
-                            .formatted(pod));
-            for (var from : List.of("wan", cloud + "-a")) {
-                assertThat(connectToNodePort(from, cloud, 20).err())
-                        .as("the pod, which has no listener, resets the connection")
-                        .contains("refused");
-            }
-            assertThat(connectToNodePort("edge1-a", cloud, 1).err())
-                    .as("the port is unreachable from an edge pod")
-                    .isEmpty();
-        }
+              .formatted(pod));
+      for (var from : List.of("wan", cloud + "-a")) {
+        assertThat(connectToNodePort(from, cloud, 20).err())
+            .as("the pod, which has no listener, resets the connection")
+            .contains("refused");
+      }
+      assertThat(connectToNodePort("edge1-a", cloud, 1).err())
+          .as("the port is unreachable from an edge pod")
+          .isEmpty();
     }
+  }
 
-    private void checkLabelBlocksCloudAccess() throws IOException {
-        var nodes = EXAMPLE.resolve("nodes.yaml");
-        var pings =
+  private void checkLabelBlocksCloudAccess() throws IOException {
+    var nodes = EXAMPLE.resolve("nodes.yaml");
+    var pings =
+        List.of(
+            fabric.ping("edge1", "cloud1"),
+            fabric.ping("edge1", "cloud2"),
+            fabric.ping("cloud2", "edge1"));
+    LabUnderTest.awaitAnswered(pings, TIMEOUT);
+    lab.applyManifests(
+        Files.writeString(
+            directory.resolve("nodes.yaml"),
+            Files.readString(nodes)
+                .replace(
+                    "edge: \"\"", "edge: '', %s: 'false'".formatted(CloudToEdgeAccess.LABEL))));
+    awaitRoute("unreachable");
+    LabUnderTest.awaitUnanswered(pings, TIMEOUT);
+    assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
+    fabric.awaitAkkaCluster();
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(fabric.query("cloud1", "GET /v1/explain?from=edge1&to=cloud2"))
+                .contains("edge1 does not allow traffic with pods in the cloud"));
+    lab.applyManifests(nodes);
+    LabUnderTest.awaitAnswered(pings, TIMEOUT);
+    pings.forEach(Pinger::close);
+  }
+
+  private void checkRoutesFollowConnectorHealth() {
+    lab.cut(NetworkPartition.of("cloud1", "cloud2"));
+    long start = System.nanoTime();
+    awaitRoute("unreachable");
+    fabric.logMeasurement(
+        "routes to an unreachable connector withdrawn after %.1f s"
+            .formatted((System.nanoTime() - start) / 1e9));
+    lab.healAll();
+    awaitRoute("via");
+  }
+
+  private void switchToHostGatewayRoutes() {
+    Map.of("cloud1", "cloud2", "cloud2", "cloud1")
+        .forEach((node, other) ->
+            fabric.run(
+                node,
+                "sh",
+                "-c",
+                ("for to in $(ip route | grep -E 'flannel|calico' | cut -d' ' -f1);"
+                        + " do ip route replace $to via %s; done")
+                    .formatted(HOSTS.get(other))));
+    awaitRoute("via 10.99.1.2 dev eth0");
+  }
+
+  private void awaitRoute(String expected) {
+    Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
+    Await.until(TIMEOUT, () -> routes.get().contains(expected));
+    assertThat(routes.get()).contains(expected);
+  }
+
+  private ProcessRunner.Result connectToNodePort(String from, String node, int seconds) {
+    return ProcessRunner.run(
+        lab.netns(from)
+            .command(
                 List.of(
-                        fabric.ping("edge1", "cloud1"),
-                        fabric.ping("edge1", "cloud2"),
-                        fabric.ping("cloud2", "edge1"));
-        LabUnderTest.awaitAnswered(pings, TIMEOUT);
-        lab.applyManifests(
-                Files.writeString(
-                        directory.resolve("nodes.yaml"),
-                        Files.readString(nodes)
-                                .replace(
-                                        "edge: \"\"",
-                                        "edge: '', %s: 'false'"
-                                                .formatted(CloudToEdgeAccess.LABEL))));
-        awaitRoute("unreachable");
-        LabUnderTest.awaitUnanswered(pings, TIMEOUT);
-        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
-        fabric.awaitAkkaCluster();
-        await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(fabric.query("cloud1", "GET /v1/explain?from=edge1&to=cloud2"))
-                                .contains("edge1 does not allow traffic with pods in the cloud"));
-        lab.applyManifests(nodes);
-        LabUnderTest.awaitAnswered(pings, TIMEOUT);
-        pings.forEach(Pinger::close);
-    }
-
-    private void checkRoutesFollowConnectorHealth() {
-        lab.cut(NetworkPartition.of("cloud1", "cloud2"));
-        long start = System.nanoTime();
-        awaitRoute("unreachable");
-        fabric.logMeasurement(
-                "routes to an unreachable connector withdrawn after %.1f s"
-                        .formatted((System.nanoTime() - start) / 1e9));
-        lab.healAll();
-        awaitRoute("via");
-    }
-
-    private void switchToHostGatewayRoutes() {
-        Map.of("cloud1", "cloud2", "cloud2", "cloud1")
-                .forEach((node, other) ->
-                        fabric.run(
-                                node,
-                                "sh",
-                                "-c",
-                                ("for to in $(ip route | grep -E 'flannel|calico' | cut -d' ' -f1);"
-                                                + " do ip route replace $to via %s; done")
-                                        .formatted(HOSTS.get(other))));
-        awaitRoute("via 10.99.1.2 dev eth0");
-    }
-
-    private void awaitRoute(String expected) {
-        Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
-        Await.until(TIMEOUT, () -> routes.get().contains(expected));
-        assertThat(routes.get()).contains(expected);
-    }
-
-    private ProcessRunner.Result connectToNodePort(String from, String node, int seconds) {
-        return ProcessRunner.run(
-                lab.netns(from)
-                        .command(
-                                List.of(
-                                        "timeout",
-                                        "" + seconds,
-                                        "bash",
-                                        "-c",
-                                        ": </dev/tcp/%s/30080".formatted(HOSTS.get(node)))),
-                "");
-    }
+                    "timeout",
+                    "" + seconds,
+                    "bash",
+                    "-c",
+                    ": </dev/tcp/%s/30080".formatted(HOSTS.get(node)))),
+        "");
+  }
 }

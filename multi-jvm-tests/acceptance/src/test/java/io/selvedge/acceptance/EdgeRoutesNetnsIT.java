@@ -32,74 +32,71 @@ import org.junit.jupiter.api.Test;
 @Tag("kernel")
 class EdgeRoutesNetnsIT {
 
-    private static final int EDGES = 10_000;
+  private static final int EDGES = 10_000;
 
-    private final NetworkNamespace node = NetworkNamespace.create("edge-routes");
-    private final IncrementalPlanner planner =
-            new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS);
-    private final IpDriver driver =
-            new IpDriver(
-                    node.commands(),
-                    HostNetworkSettings.sysctls(),
-                    FlannelFabric.DEFAULTS.forwardingDevices(),
-                    new ProbePodNamespace(node.commands(), "none"));
+  private final NetworkNamespace node = NetworkNamespace.create("edge-routes");
+  private final IncrementalPlanner planner =
+      new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS);
+  private final IpDriver driver =
+      new IpDriver(
+          node.commands(),
+          HostNetworkSettings.sysctls(),
+          FlannelFabric.DEFAULTS.forwardingDevices(),
+          new ProbePodNamespace(node.commands(), "none"));
 
-    @AfterEach
-    void delete() throws IOException {
-        node.close();
-    }
+  @AfterEach
+  void delete() throws IOException {
+    node.close();
+  }
 
-    @Test
-    void installsUpdatesAndWithdrawsRoutesOfAllEdges() throws IOException {
-        node.exec("ip link add flannel.1 up type vxlan id 1 dstport 8472");
-        var view = FlannelFabric.view(EDGES);
-        reconcile("10,000 prefixes", view, Set.of());
-        assertThat(countRoutes()).isEqualTo(EDGES);
+  @Test
+  void installsUpdatesAndWithdrawsRoutesOfAllEdges() throws IOException {
+    node.exec("ip link add flannel.1 up type vxlan id 1 dstport 8472");
+    var view = FlannelFabric.view(EDGES);
+    reconcile("10,000 prefixes", view, Set.of());
+    assertThat(countRoutes()).isEqualTo(EDGES);
 
-        var changes = new HashMap<Scope, List<DecodedRecord>>();
-        IntStream.range(2, 1_002)
-                .forEach(edge ->
-                        changes.putAll(
-                                FlannelFabric.regranted(
-                                        edge, FlannelFabric.pods(2 * EDGES + edge), false)));
-        view = view.update(changes);
-        assertThat(reconcile("1,000 of them changed", view, Set.of())).isEqualTo(2_000);
-        assertThat(reconcile("none changed", view, Set.of())).isZero();
-        assertThat(countRoutes()).isEqualTo(EDGES);
+    var changes = new HashMap<Scope, List<DecodedRecord>>();
+    IntStream.range(2, 1_002)
+        .forEach(edge ->
+            changes.putAll(
+                FlannelFabric.regranted(edge, FlannelFabric.pods(2 * EDGES + edge), false)));
+    view = view.update(changes);
+    assertThat(reconcile("1,000 of them changed", view, Set.of())).isEqualTo(2_000);
+    assertThat(reconcile("none changed", view, Set.of())).isZero();
+    assertThat(countRoutes()).isEqualTo(EDGES);
 
-        reconcile("all withdrawn", view, Set.of(FlannelFabric.pods(0).gateway()));
-        assertThat(countRoutes()).isZero();
-    }
+    reconcile("all withdrawn", view, Set.of(FlannelFabric.pods(0).gateway()));
+    assertThat(countRoutes()).isZero();
+  }
 
-    @Test
-    void leavesPreviouslyManagedBridgeToOtherCni() throws IOException {
-        node.exec("ip link add cni0 up type bridge");
-        node.exec("ip link set cni0 alias " + IpDriver.PODS_ALIAS);
-        node.exec("ip address add 10.0.1.1/24 dev cni0");
-        var plan = planner.next(FlannelFabric.view(1));
-        driver.apply(HostResourceDiff.between(driver.observe(), plan.ip()));
-        assertThat(HostResourceDiff.between(driver.observe(), plan.ip()).isEmpty()).isTrue();
-        assertThat(node.commands().run("", "ip", "address", "show", "cni0"))
-                .contains("10.0.1.1/24");
-    }
+  @Test
+  void leavesPreviouslyManagedBridgeToOtherCni() throws IOException {
+    node.exec("ip link add cni0 up type bridge");
+    node.exec("ip link set cni0 alias " + IpDriver.PODS_ALIAS);
+    node.exec("ip address add 10.0.1.1/24 dev cni0");
+    var plan = planner.next(FlannelFabric.view(1));
+    driver.apply(HostResourceDiff.between(driver.observe(), plan.ip()));
+    assertThat(HostResourceDiff.between(driver.observe(), plan.ip()).isEmpty()).isTrue();
+    assertThat(node.commands().run("", "ip", "address", "show", "cni0")).contains("10.0.1.1/24");
+  }
 
-    private long countRoutes() throws IOException {
-        return node.commands()
-                .run("", "ip", "route", "show", "table", "223")
-                .lines()
-                .filter(route -> route.contains("flannel.1"))
-                .count();
-    }
+  private long countRoutes() throws IOException {
+    return node.commands()
+        .run("", "ip", "route", "show", "table", "223")
+        .lines()
+        .filter(route -> route.contains("flannel.1"))
+        .count();
+  }
 
-    private int reconcile(String label, View view, Set<IpAddress> unresponsive) throws IOException {
-        long start = System.nanoTime();
-        var diff =
-                HostResourceDiff.between(
-                        driver.observe(),
-                        FlannelFabric.HOST.withEdgeRoutes(planner.next(view), unresponsive).ip());
-        driver.apply(diff);
-        System.out.printf(
-                "FIGURE cloud agent, %s: %.2f s%n", label, (System.nanoTime() - start) / 1e9);
-        return diff.size();
-    }
+  private int reconcile(String label, View view, Set<IpAddress> unresponsive) throws IOException {
+    long start = System.nanoTime();
+    var diff =
+        HostResourceDiff.between(
+            driver.observe(),
+            FlannelFabric.HOST.withEdgeRoutes(planner.next(view), unresponsive).ip());
+    driver.apply(diff);
+    System.out.printf("FIGURE cloud agent, %s: %.2f s%n", label, (System.nanoTime() - start) / 1e9);
+    return diff.size();
+  }
 }

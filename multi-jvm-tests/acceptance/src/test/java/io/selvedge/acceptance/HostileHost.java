@@ -23,98 +23,97 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestMethodOrder(MethodOrderer.MethodName.class)
 abstract class HostileHost extends SharedDemoLab {
-    /**
-     * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes
-     * and tests share two cores.
-     */
-    static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
+  /**
+   * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes
+   * and tests share two cores.
+   */
+  static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
 
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @BeforeEach
-    void awaitStable() {
-        fabric.awaitStable();
-    }
+  @BeforeEach
+  void awaitStable() {
+    fabric.awaitStable();
+  }
 
-    @AfterEach
-    void assertNoNewCleartextPackets() {
-        fabric.assertNoClearText();
-    }
+  @AfterEach
+  void assertNoNewCleartextPackets() {
+    fabric.assertNoClearText();
+  }
 
-    /**
-     * Waits for a fault, and returns all faults of the status that contained it. A second query
-     * could find none, because a starting node on a busy host may not respond in time.
-     */
-    List<String> assertFaultReported(String node, String expected) {
-        var seen = new ArrayList<String>();
-        var _ =
-                Await.until(
-                        TIMEOUT,
-                        () -> {
-                            seen.clear();
-                            faults(node).forEach(seen::add);
-                            return seen.stream().anyMatch(it -> it.contains(expected));
-                        });
-        assertThat(seen)
-                .as("a fault of %s that contains '%s'", node, expected)
-                .anyMatch(it -> it.contains(expected));
-        return seen;
-    }
+  /**
+   * Waits for a fault, and returns all faults of the status that contained it. A second query could
+   * find none, because a starting node on a busy host may not respond in time.
+   */
+  List<String> assertFaultReported(String node, String expected) {
+    var seen = new ArrayList<String>();
+    var _ =
+        Await.until(
+            TIMEOUT,
+            () -> {
+              seen.clear();
+              faults(node).forEach(seen::add);
+              return seen.stream().anyMatch(it -> it.contains(expected));
+            });
+    assertThat(seen)
+        .as("a fault of %s that contains '%s'", node, expected)
+        .anyMatch(it -> it.contains(expected));
+    return seen;
+  }
 
-    void assertPingSucceeds(String from, String address) {
-        assertThat(Await.until(TIMEOUT.multipliedBy(2), () -> pingSucceeds(from, address)))
-                .as("%s answers %s", address, from)
-                .isTrue();
-    }
+  void assertPingSucceeds(String from, String address) {
+    assertThat(Await.until(TIMEOUT.multipliedBy(2), () -> pingSucceeds(from, address)))
+        .as("%s answers %s", address, from)
+        .isTrue();
+  }
 
-    boolean pingSucceeds(String from, String address) {
-        return succeeds(from, "ping", "-c1", "-W1", address);
-    }
+  boolean pingSucceeds(String from, String address) {
+    return succeeds(from, "ping", "-c1", "-W1", address);
+  }
 
-    boolean succeeds(String from, String... command) {
-        return ProcessRunner.run(fabric.lab().netns(from).command(List.of(command)), "").code()
-                == 0;
-    }
+  boolean succeeds(String from, String... command) {
+    return ProcessRunner.run(fabric.lab().netns(from).command(List.of(command)), "").code() == 0;
+  }
 
-    Stream<String> faults(String node) {
-        var status = fabric.lab().status(node);
-        return status == null ? Stream.of() : status.faults().values().stream();
-    }
+  Stream<String> faults(String node) {
+    var status = fabric.lab().status(node);
+    return status == null ? Stream.of() : status.faults().values().stream();
+  }
 
-    String fault(String node, String peer) {
-        var status = fabric.lab().status(node);
-        var tunnel = status == null ? null : status.tunnel(peer);
-        return tunnel == null ? "no tunnel status yet" : tunnel.fault();
-    }
+  String fault(String node, String peer) {
+    var status = fabric.lab().status(node);
+    var tunnel = status == null ? null : status.tunnel(peer);
+    return tunnel == null ? "no tunnel status yet" : tunnel.fault();
+  }
 
-    NodeStatusReply.Tunnel tunnel(String node, String peer) {
-        return Objects.requireNonNull(fabric.status(node).tunnel(peer));
-    }
+  NodeStatusReply.Tunnel tunnel(String node, String peer) {
+    return Objects.requireNonNull(fabric.status(node).tunnel(peer));
+  }
 
-    double secondsSince(long start) {
-        return (System.nanoTime() - start) / 1e9;
-    }
+  double secondsSince(long start) {
+    return (System.nanoTime() - start) / 1e9;
+  }
 
-    String run(String command) {
-        return run("edge1", command);
-    }
+  String run(String command) {
+    return run("edge1", command);
+  }
 
-    String run(String namespace, String command) {
-        return fabric.run(namespace, command.split(" ", -1));
-    }
+  String run(String namespace, String command) {
+    return fabric.run(namespace, command.split(" ", -1));
+  }
 
-    /**
-     * A change that other software made to a host. Closing it reverts the change, so that a failed
-     * test does not affect the next one.
-     */
-    @FunctionalInterface
-    interface ForeignChange extends AutoCloseable {
-        @Override
-        void close();
-    }
+  /**
+   * A change that other software made to a host. Closing it reverts the change, so that a failed
+   * test does not affect the next one.
+   */
+  @FunctionalInterface
+  interface ForeignChange extends AutoCloseable {
+    @Override
+    void close();
+  }
 
-    ForeignChange applyForeignChange(String namespace, String command, String undo) {
-        run(namespace, command);
-        return () -> run(namespace, undo);
-    }
+  ForeignChange applyForeignChange(String namespace, String command, String undo) {
+    run(namespace, command);
+    return () -> run(namespace, undo);
+  }
 }

@@ -15,29 +15,29 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * history.
  */
 abstract class SharedDemoLab {
-    static LabUnderTest fabric;
+  static LabUnderTest fabric;
 
-    @RegisterExtension
-    static final SharedFixture<LabUnderTest> FIXTURE =
-            new SharedFixture<>(LabUnderTest.class, () -> LabUnderTest.up("shared"));
+  @RegisterExtension
+  static final SharedFixture<LabUnderTest> FIXTURE =
+      new SharedFixture<>(LabUnderTest.class, () -> LabUnderTest.up("shared"));
 
-    @RegisterExtension
-    static final AfterTestExecutionCallback DIAGNOSTICS =
-            context -> {
-                if (context.getExecutionException().isPresent()) {
-                    System.out.println(fabric.diagnostics());
-                }
-            };
+  @RegisterExtension
+  static final AfterTestExecutionCallback DIAGNOSTICS =
+      context -> {
+        if (context.getExecutionException().isPresent()) {
+          System.out.println(fabric.diagnostics());
+        }
+      };
 
-    @BeforeAll
-    static void acquireLab() {
-        fabric = FIXTURE.get();
-        fabric.resetAndAwaitStable();
-    }
+  @BeforeAll
+  static void acquireLab() {
+    fabric = FIXTURE.get();
+    fabric.resetAndAwaitStable();
+  }
 
-    @AfterAll
-    static void checkLab() {
-        fabric.assertNoClearText();
-        fabric.dnsMonitor().assertNoMismatches();
-    }
+  @AfterAll
+  static void checkLab() {
+    fabric.assertNoClearText();
+    fabric.dnsMonitor().assertNoMismatches();
+  }
 }

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 @Tag("alone")
 @Tag("lab")
 class UpgradeIT {
-    private static final int NO_BASELINE = 77;
+  private static final int NO_BASELINE = 77;
 
-    @Test
-    void upgradesFromTheLastReleaseAndRollsBack() {
-        var script = LabUnderTest.checkout().resolve("deploy/validation/upgrade.sh");
+  @Test
+  void upgradesFromTheLastReleaseAndRollsBack() {
+    var script = LabUnderTest.checkout().resolve("deploy/validation/upgrade.sh");
 
-        var result = ProcessRunner.run(List.of(script.toString()), "");
+    var result = ProcessRunner.run(List.of(script.toString()), "");
 
-        assumeFalse(result.code() == NO_BASELINE, result.out().strip());
-        assertThat(result.code()).as(result.out() + result.err()).isZero();
-    }
+    assumeFalse(result.code() == NO_BASELINE, result.out().strip());
+    assertThat(result.code()).as(result.out() + result.err()).isZero();
+  }
 }

@@ -16,45 +16,44 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks the GitHub workflows with actionlint. Requires micromamba or Go, and fails without. */
 @Tag("slow")
 class WorkflowsIT {
-    private static final Path CHECKOUT = LabUnderTest.checkout();
-    private static final Path CI = CHECKOUT.resolve(".github/workflows/ci.yml");
-    private static final Path RELEASE = CHECKOUT.resolve(".github/workflows/release.yml");
-    private static final String ACTIONLINT =
-            CHECKOUT.resolve("deploy/release/actionlint").toString();
+  private static final Path CHECKOUT = LabUnderTest.checkout();
+  private static final Path CI = CHECKOUT.resolve(".github/workflows/ci.yml");
+  private static final Path RELEASE = CHECKOUT.resolve(".github/workflows/release.yml");
+  private static final String ACTIONLINT = CHECKOUT.resolve("deploy/release/actionlint").toString();
 
-    @Test
-    void actionlintAcceptsTheWorkflows() {
-        var result = ProcessRunner.run(List.of(ACTIONLINT), "");
-        assertThat(result.code()).as(result.out() + result.err()).isZero();
+  @Test
+  void actionlintAcceptsTheWorkflows() {
+    var result = ProcessRunner.run(List.of(ACTIONLINT), "");
+    assertThat(result.code()).as(result.out() + result.err()).isZero();
+  }
+
+  @Test
+  void actionlintRejectsMisspelledExpression(@TempDir Path directory) throws IOException {
+    var broken = directory.resolve("ci.yml");
+    Files.writeString(broken, Files.readString(CI).replace("failure()", "falure()"));
+
+    var result = ProcessRunner.run(List.of(ACTIONLINT, broken.toString()), "");
+
+    assertThat(result.code()).isOne();
+    assertThat(result.out()).contains("undefined function \"falure\"");
+  }
+
+  @Test
+  void workflowsCallTheDocumentedCommands() {
+    assertThat(CHECKOUT.resolve("README.md")).content().contains("./selvedge test ");
+    assertThat(CI).content().contains("run: ./selvedge check\n", "run: ./selvedge test\n");
+    assertThat(RELEASE)
+        .content()
+        .contains("uses: ./.github/workflows/ci.yml\n", "run: ./selvedge release\n");
+  }
+
+  @Test
+  void actionsArePinnedToCommits() throws IOException {
+    for (var workflow : List.of(CI, RELEASE)) {
+      assertThat(Files.readAllLines(workflow))
+          .filteredOn(line -> line.contains("uses: ") && !line.contains("uses: ./"))
+          .isNotEmpty()
+          .allMatch(line -> line.matches(".*@[0-9a-f]{40} # v[0-9.]+"));
     }
-
-    @Test
-    void actionlintRejectsMisspelledExpression(@TempDir Path directory) throws IOException {
-        var broken = directory.resolve("ci.yml");
-        Files.writeString(broken, Files.readString(CI).replace("failure()", "falure()"));
-
-        var result = ProcessRunner.run(List.of(ACTIONLINT, broken.toString()), "");
-
-        assertThat(result.code()).isOne();
-        assertThat(result.out()).contains("undefined function \"falure\"");
-    }
-
-    @Test
-    void workflowsCallTheDocumentedCommands() {
-        assertThat(CHECKOUT.resolve("README.md")).content().contains("./selvedge test ");
-        assertThat(CI).content().contains("run: ./selvedge check\n", "run: ./selvedge test\n");
-        assertThat(RELEASE)
-                .content()
-                .contains("uses: ./.github/workflows/ci.yml\n", "run: ./selvedge release\n");
-    }
-
-    @Test
-    void actionsArePinnedToCommits() throws IOException {
-        for (var workflow : List.of(CI, RELEASE)) {
-            assertThat(Files.readAllLines(workflow))
-                    .filteredOn(line -> line.contains("uses: ") && !line.contains("uses: ./"))
-                    .isNotEmpty()
-                    .allMatch(line -> line.matches(".*@[0-9a-f]{40} # v[0-9.]+"));
-        }
-    }
+  }
 }

@@ -24,53 +24,49 @@ import picocli.CommandLine.Spec;
  * measurements and their ratios.
  */
 abstract class AbstractComparisonCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private OutputOption output = new OutputOption();
-    private final Function<ProgressPrinter, Benchmark> benchmark;
-    private final List<List<String>> ratioSpecs;
+  @Spec private CommandSpec spec = CommandSpec.create();
+  @Mixin private OutputOption output = new OutputOption();
+  private final Function<ProgressPrinter, Benchmark> benchmark;
+  private final List<List<String>> ratioSpecs;
 
-    /**
-     * Creates the command.
-     *
-     * @param ratioSpecs the ratios to report, each given as its name, the numerator's measurement
-     *     name and the denominator's measurement name
-     */
-    AbstractComparisonCommand(
-            Function<ProgressPrinter, Benchmark> benchmark, List<List<String>> ratioSpecs) {
-        this.benchmark = benchmark;
-        this.ratioSpecs = ratioSpecs;
-    }
+  /**
+   * Creates the command.
+   *
+   * @param ratioSpecs the ratios to report, each given as its name, the numerator's measurement
+   *     name and the denominator's measurement name
+   */
+  AbstractComparisonCommand(
+      Function<ProgressPrinter, Benchmark> benchmark, List<List<String>> ratioSpecs) {
+    this.benchmark = benchmark;
+    this.ratioSpecs = ratioSpecs;
+  }
 
-    @Override
-    public Integer call() {
-        try (var _ = new InterruptGuard();
-                var current = GitCheckout.current()) {
-            var results = benchmark.apply(new ProgressPrinter(System.err)).measure(current);
-            var values =
-                    results.stream()
-                            .collect(Collectors.toMap(Measurement::name, Measurement::value));
-            var ratios = new LinkedHashMap<String, Object>();
-            var table = new TextTable("", "RATIO");
-            for (var ratio : ratioSpecs) {
-                double value =
-                        Math.round(
-                                        10_000
-                                                * Objects.requireNonNull(values.get(ratio.get(1)))
-                                                / Objects.requireNonNull(values.get(ratio.get(2))))
-                                / 10_000.0;
-                ratios.put(ratio.getFirst(), value);
-                table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
-            }
-            var measured =
-                    new BuildComparison(
-                            new MeasurementSeries(current.name(), List.of(results)), null);
-            var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
-            document.putAll(measured.document());
-            output.print(
-                    spec.commandLine().getOut(),
-                    () -> measured.table() + "\n" + table,
-                    () -> document);
-            return ExitCode.DONE.code();
-        }
+  @Override
+  public Integer call() {
+    try (var _ = new InterruptGuard();
+        var current = GitCheckout.current()) {
+      var results = benchmark.apply(new ProgressPrinter(System.err)).measure(current);
+      var values =
+          results.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
+      var ratios = new LinkedHashMap<String, Object>();
+      var table = new TextTable("", "RATIO");
+      for (var ratio : ratioSpecs) {
+        double value =
+            Math.round(
+                    10_000
+                        * Objects.requireNonNull(values.get(ratio.get(1)))
+                        / Objects.requireNonNull(values.get(ratio.get(2))))
+                / 10_000.0;
+        ratios.put(ratio.getFirst(), value);
+        table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
+      }
+      var measured =
+          new BuildComparison(new MeasurementSeries(current.name(), List.of(results)), null);
+      var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
+      document.putAll(measured.document());
+      output.print(
+          spec.commandLine().getOut(), () -> measured.table() + "\n" + table, () -> document);
+      return ExitCode.DONE.code();
     }
+  }
 }

@@ -7,22 +7,21 @@ import picocli.CommandLine.Command;
 
 /** Implements {@code selvedge bench}, the parent command of all benchmarks. */
 @Command(
-        name = "bench",
-        subcommands = {
-            FootprintBenchCommand.class,
-            ProbeBenchCommand.class,
-            FailoverBenchCommand.class,
-            WeakLinksBenchCommand.class,
-            TunnelBenchCommand.class,
-            FleetBenchCommand.class,
-            ThroughputBenchCommand.class,
-            LargeClusterBenchCommand.class,
-            ServiceBenchCommand.class,
-            DnsBenchCommand.class,
-            PolicyBenchCommand.class,
-            JmhCommand.class
-        },
-        description =
-                "Run benchmarks on this build, and optionally compare it with an earlier commit.",
-        footer = "  selvedge bench footprint --against HEAD~1")
+    name = "bench",
+    subcommands = {
+      FootprintBenchCommand.class,
+      ProbeBenchCommand.class,
+      FailoverBenchCommand.class,
+      WeakLinksBenchCommand.class,
+      TunnelBenchCommand.class,
+      FleetBenchCommand.class,
+      ThroughputBenchCommand.class,
+      LargeClusterBenchCommand.class,
+      ServiceBenchCommand.class,
+      DnsBenchCommand.class,
+      PolicyBenchCommand.class,
+      JmhCommand.class
+    },
+    description = "Run benchmarks on this build, and optionally compare it with an earlier commit.",
+    footer = "  selvedge bench footprint --against HEAD~1")
 public final class BenchCommand extends CommandGroup {}

@@ -9,10 +9,10 @@ import java.util.List;
  * same quantities in the same order.
  */
 public interface Benchmark {
-    /**
-     * Runs the benchmark once against a build and returns the measurements. The build may be an
-     * earlier commit with different classes, so implementations must start it through its {@code
-     * ./selvedge} launcher script.
-     */
-    List<Measurement> measure(GitCheckout build);
+  /**
+   * Runs the benchmark once against a build and returns the measurements. The build may be an
+   * earlier commit with different classes, so implementations must start it through its {@code
+   * ./selvedge} launcher script.
+   */
+  List<Measurement> measure(GitCheckout build);
 }

@@ -10,20 +10,20 @@ import picocli.CommandLine.Command;
  * that of other DNS servers. Requires root and two CPUs.
  */
 @Command(
-        name = "dns",
-        description =
-                "Compare DNS queries per CPU second with CoreDNS, Knot and Unbound."
-                        + " Takes about ten minutes.",
-        footer = "  selvedge bench dns -o json")
+    name = "dns",
+    description =
+        "Compare DNS queries per CPU second with CoreDNS, Knot and Unbound."
+            + " Takes about ten minutes.",
+    footer = "  selvedge bench dns -o json")
 final class DnsBenchCommand extends AbstractComparisonCommand {
-    private static final List<List<String>> RATIOS =
-            List.of(
-                    List.of("coredns", "selvedge_udp", "coredns_udp"),
-                    List.of("knot", "selvedge_udp", "knot_udp"),
-                    List.of("unbound", "selvedge_udp", "unbound_udp"),
-                    List.of("coredns-tcp", "selvedge_tcp", "coredns_tcp"));
+  private static final List<List<String>> RATIOS =
+      List.of(
+          List.of("coredns", "selvedge_udp", "coredns_udp"),
+          List.of("knot", "selvedge_udp", "knot_udp"),
+          List.of("unbound", "selvedge_udp", "unbound_udp"),
+          List.of("coredns-tcp", "selvedge_tcp", "coredns_tcp"));
 
-    DnsBenchCommand() {
-        super(DnsBenchmark::new, RATIOS);
-    }
+  DnsBenchCommand() {
+    super(DnsBenchmark::new, RATIOS);
+  }
 }

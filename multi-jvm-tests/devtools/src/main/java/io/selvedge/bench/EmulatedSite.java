@@ -31,111 +31,107 @@ import java.util.stream.Stream;
  * daemon's CPU cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
-    static final int EDGES = 50;
+  static final int EDGES = 50;
 
-    static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
+  static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
 
-    /** The maximum number of IKE negotiations in progress at the same time. */
-    private static final int MAX_PENDING = 25;
+  /** The maximum number of IKE negotiations in progress at the same time. */
+  private static final int MAX_PENDING = 25;
 
-    private final List<LocalIkeKeyPair> keys;
-    private final List<Connection> connections;
-    private final Netns host;
-    private final CharonSupervisor charon;
-    private final CharonIpsec daemon;
+  private final List<LocalIkeKeyPair> keys;
+  private final List<Connection> connections;
+  private final Netns host;
+  private final CharonSupervisor charon;
+  private final CharonIpsec daemon;
 
-    /**
-     * Creates the site's network namespace and attaches it to a LAN. The namespace is removed
-     * together with the lab.
-     *
-     * @param lanNetns the network namespace that contains the LAN's bridge
-     * @param lanAddress the site's address on that LAN, in a /24 subnet
-     */
-    EmulatedSite(
-            Lab lab,
-            String name,
-            Netns lanNetns,
-            IpAddress lanAddress,
-            List<Connection> connections,
-            List<LocalIkeKeyPair> keys) {
-        this.keys = keys;
-        // Set each tunnel's local address explicitly. Otherwise the IKE daemon would scan the whole
-        // routing table once per tunnel to choose a source address.
-        this.connections =
-                connections.stream()
-                        .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))
-                        .toList();
-        host = new Netns(lanNetns.name() + "-" + name);
-        ProcessRunner.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
-        ProcessRunner.runOrThrow(
-                List.of("ip", "-n", lanNetns.name(), "-batch", "-"),
-                "link add %s master lan up type veth peer name eth0 netns %s\n"
-                        .formatted(name, host.name()));
-        var addresses =
-                connections.stream()
-                        .flatMap(each -> each.localSelectors().stream())
-                        .distinct()
-                        .map(cidr -> Objects.requireNonNullElse(cidr.probeAddress(), cidr.base()))
-                        .map(address -> "address add " + address + "/32 dev own\n")
-                        .collect(Collectors.joining());
-        ProcessRunner.runOrThrow(
-                List.of("ip", "-n", host.name(), "-batch", "-"),
-                "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
-                        .formatted(lanAddress, addresses));
-        charon =
-                new CharonSupervisor(
-                        new CharonSettings(
-                                lab.files().resolve(name), CHARON, host.command(List.of())),
-                        EspBackend.AUTO);
-        daemon = new CharonIpsec(charon, keys);
+  /**
+   * Creates the site's network namespace and attaches it to a LAN. The namespace is removed
+   * together with the lab.
+   *
+   * @param lanNetns the network namespace that contains the LAN's bridge
+   * @param lanAddress the site's address on that LAN, in a /24 subnet
+   */
+  EmulatedSite(
+      Lab lab,
+      String name,
+      Netns lanNetns,
+      IpAddress lanAddress,
+      List<Connection> connections,
+      List<LocalIkeKeyPair> keys) {
+    this.keys = keys;
+    // Set each tunnel's local address explicitly. Otherwise the IKE daemon would scan the whole
+    // routing table once per tunnel to choose a source address.
+    this.connections =
+        connections.stream()
+            .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))
+            .toList();
+    host = new Netns(lanNetns.name() + "-" + name);
+    ProcessRunner.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
+    ProcessRunner.runOrThrow(
+        List.of("ip", "-n", lanNetns.name(), "-batch", "-"),
+        "link add %s master lan up type veth peer name eth0 netns %s\n"
+            .formatted(name, host.name()));
+    var addresses =
+        connections.stream()
+            .flatMap(each -> each.localSelectors().stream())
+            .distinct()
+            .map(cidr -> Objects.requireNonNullElse(cidr.probeAddress(), cidr.base()))
+            .map(address -> "address add " + address + "/32 dev own\n")
+            .collect(Collectors.joining());
+    ProcessRunner.runOrThrow(
+        List.of("ip", "-n", host.name(), "-batch", "-"),
+        "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
+            .formatted(lanAddress, addresses));
+    charon =
+        new CharonSupervisor(
+            new CharonSettings(lab.files().resolve(name), CHARON, host.command(List.of())),
+            EspBackend.AUTO);
+    daemon = new CharonIpsec(charon, keys);
+  }
+
+  Netns host() {
+    return host;
+  }
+
+  /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */
+  void restartDaemon() throws IOException {
+    charon.stop();
+    var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
+    Stream.<IpsecResource>concat(
+            keys.stream().map(key -> new IpsecResource.LocalPrivateKey(key.publicKey())),
+            connections.stream())
+        .forEach(resource ->
+            desired.put(
+                resource.key(),
+                new PlannedResource<>(resource, new PlanReason("emulated", List.of()))));
+    daemon.apply(HostResourceDiff.between(daemon.observe(), desired));
+  }
+
+  /**
+   * Initiates a limited number of the missing tunnels and returns the number of established
+   * tunnels.
+   */
+  long connect() throws IOException {
+    var all = daemon.listSas();
+    var children = new HashMap<String, Integer>();
+    all.forEach(sa -> children.merge(sa.connection(), sa.children().size(), Math::max));
+    long freeSlots = MAX_PENDING - children.values().stream().filter(count -> count == 0).count();
+    long established = 0;
+    for (var connection : connections) {
+      int count = children.getOrDefault(connection.name(), -1);
+      if (count >= (connection.transit() == null ? 1 : 2)) {
+        established++;
+      } else if (count < 0 && freeSlots-- > 0) {
+        daemon.initiate(connection);
+      } else if (count == 1 && freeSlots-- > 0) {
+        daemon.initiateTransit(connection);
+      }
     }
+    return established;
+  }
 
-    Netns host() {
-        return host;
-    }
-
-    /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */
-    void restartDaemon() throws IOException {
-        charon.stop();
-        var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
-        Stream.<IpsecResource>concat(
-                        keys.stream()
-                                .map(key -> new IpsecResource.LocalPrivateKey(key.publicKey())),
-                        connections.stream())
-                .forEach(resource ->
-                        desired.put(
-                                resource.key(),
-                                new PlannedResource<>(
-                                        resource, new PlanReason("emulated", List.of()))));
-        daemon.apply(HostResourceDiff.between(daemon.observe(), desired));
-    }
-
-    /**
-     * Initiates a limited number of the missing tunnels and returns the number of established
-     * tunnels.
-     */
-    long connect() throws IOException {
-        var all = daemon.listSas();
-        var children = new HashMap<String, Integer>();
-        all.forEach(sa -> children.merge(sa.connection(), sa.children().size(), Math::max));
-        long freeSlots =
-                MAX_PENDING - children.values().stream().filter(count -> count == 0).count();
-        long established = 0;
-        for (var connection : connections) {
-            int count = children.getOrDefault(connection.name(), -1);
-            if (count >= (connection.transit() == null ? 1 : 2)) {
-                established++;
-            } else if (count < 0 && freeSlots-- > 0) {
-                daemon.initiate(connection);
-            } else if (count == 1 && freeSlots-- > 0) {
-                daemon.initiateTransit(connection);
-            }
-        }
-        return established;
-    }
-
-    @Override
-    public void close() {
-        daemon.close();
-    }
+  @Override
+  public void close() {
+    daemon.close();
+  }
 }

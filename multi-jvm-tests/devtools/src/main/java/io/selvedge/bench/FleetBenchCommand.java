@@ -10,57 +10,58 @@ import picocli.CommandLine.Option;
 
 /** Implements {@code selvedge bench fleet}, which runs {@link FleetBenchmark}. Requires root. */
 @Command(
-        name = "fleet",
-        description =
-                "Measure real connectors with thousands of emulated edges: the time of a change, idle CPU time, memory and recovery.",
-        footer = "  selvedge bench fleet --edges 3000 --connected 500")
+    name = "fleet",
+    description =
+        "Measure real connectors with thousands of emulated edges: the time of a change, idle CPU"
+            + " time, memory and recovery.",
+    footer = "  selvedge bench fleet --edges 3000 --connected 500")
 final class FleetBenchCommand extends AbstractBenchCommand {
-    /** The number of pod CIDRs in the cluster CIDR of the lab. */
-    private static final int MAX_EDGES = 16_000;
+  /** The number of pod CIDRs in the cluster CIDR of the lab. */
+  private static final int MAX_EDGES = 16_000;
 
-    @Option(
-            names = "--edges",
-            paramLabel = "N",
-            description = "Number of enrolled edges (default: ${DEFAULT-VALUE}).")
-    private int edges = 10_000;
+  @Option(
+      names = "--edges",
+      paramLabel = "N",
+      description = "Number of enrolled edges (default: ${DEFAULT-VALUE}).")
+  private int edges = 10_000;
 
-    @Option(
-            names = "--connected",
-            paramLabel = "N",
-            description = "Number of those edges that are online (default: ${DEFAULT-VALUE}).")
-    private int connected = 2_500;
+  @Option(
+      names = "--connected",
+      paramLabel = "N",
+      description = "Number of those edges that are online (default: ${DEFAULT-VALUE}).")
+  private int connected = 2_500;
 
-    @Option(
-            names = "--community",
-            paramLabel = "N",
-            description = "Number of edges in each Community (default: ${DEFAULT-VALUE}).")
-    private int community = 100;
+  @Option(
+      names = "--community",
+      paramLabel = "N",
+      description = "Number of edges in each Community (default: ${DEFAULT-VALUE}).")
+  private int community = 100;
 
-    @Option(
-            names = "--connectors",
-            paramLabel = "N",
-            description = "Number of connectors (default: ${DEFAULT-VALUE}).")
-    private int connectors = 1;
+  @Option(
+      names = "--connectors",
+      paramLabel = "N",
+      description = "Number of connectors (default: ${DEFAULT-VALUE}).")
+  private int connectors = 1;
 
-    FleetBenchCommand() {
-        super(1);
+  FleetBenchCommand() {
+    super(1);
+  }
+
+  @Override
+  Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+    int maxConnected = Math.min(edges, EmulatedTunnels.MAX_SIZE);
+    if (edges < 1
+        || edges > MAX_EDGES
+        || connected < 1
+        || connected > maxConnected
+        || community < 1
+        || connectors < 1
+        || connectors > 16) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "--edges must be from 1 to %d, --connected from 1 to %d, --connectors from 1 to 16, and --community at least 1"
+              .formatted(MAX_EDGES, maxConnected));
     }
-
-    @Override
-    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
-        int maxConnected = Math.min(edges, EmulatedTunnels.MAX_SIZE);
-        if (edges < 1
-                || edges > MAX_EDGES
-                || connected < 1
-                || connected > maxConnected
-                || community < 1
-                || connectors < 1
-                || connectors > 16) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "--edges must be from 1 to %d, --connected from 1 to %d, --connectors from 1 to 16, and --community at least 1"
-                            .formatted(MAX_EDGES, maxConnected));
-        }
-        return new FleetBenchmark(connectors, edges, connected, community, progress);
-    }
+    return new FleetBenchmark(connectors, edges, connected, community, progress);
+  }
 }

@@ -10,14 +10,13 @@ import picocli.CommandLine.Command;
  * on its host. Requires root.
  */
 @Command(
-        name = "footprint",
-        description =
-                "Measure the memory, threads, CPU time and jar size of an idle edge in the"
-                        + " demo lab.",
-        footer = "  selvedge bench footprint --against HEAD~1 --rounds 5")
+    name = "footprint",
+    description =
+        "Measure the memory, threads, CPU time and jar size of an idle edge in the" + " demo lab.",
+    footer = "  selvedge bench footprint --against HEAD~1 --rounds 5")
 final class FootprintBenchCommand extends AbstractBenchCommand {
-    @Override
-    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
-        return new FootprintBenchmark(current.file("examples/demo"), progress);
-    }
+  @Override
+  Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+    return new FootprintBenchmark(current.file("examples/demo"), progress);
+  }
 }

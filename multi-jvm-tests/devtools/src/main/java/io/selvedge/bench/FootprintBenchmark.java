@@ -25,101 +25,88 @@ import org.jspecify.annotations.Nullable;
  */
 record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
 
-    private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
+  private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
 
-    /**
-     * The period over which the CPU time of an idle edge is measured. It is long enough for every
-     * periodic task except path MTU discovery to run at least once.
-     */
-    private static final Duration MEASURE_TIME = Duration.ofMinutes(1);
+  /**
+   * The period over which the CPU time of an idle edge is measured. It is long enough for every
+   * periodic task except path MTU discovery to run at least once.
+   */
+  private static final Duration MEASURE_TIME = Duration.ofMinutes(1);
 
-    @Override
-    public List<Measurement> measure(GitCheckout build) {
-        try {
-            build.lab("up", "-f", manifests.toString(), "--tunnels-only");
-            var cpuTimesWhenHealthy = NetnsProcesses.cpuTimes();
-            var edge = edge(build.lab("status", "-o", "json"));
-            var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
-            progress.print("the lab has converged; observing " + edge + " for two minutes");
-            Await.sleep(SETTLE_TIME);
-            var processes = new NetnsProcesses(network);
-            return measureIdle(
-                    processes, Objects.requireNonNull(cpuTimesWhenHealthy.get(processes)));
-        } finally {
-            build.removeLab();
-        }
+  @Override
+  public List<Measurement> measure(GitCheckout build) {
+    try {
+      build.lab("up", "-f", manifests.toString(), "--tunnels-only");
+      var cpuTimesWhenHealthy = NetnsProcesses.cpuTimes();
+      var edge = edge(build.lab("status", "-o", "json"));
+      var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
+      progress.print("the lab has converged; observing " + edge + " for two minutes");
+      Await.sleep(SETTLE_TIME);
+      var processes = new NetnsProcesses(network);
+      return measureIdle(processes, Objects.requireNonNull(cpuTimesWhenHealthy.get(processes)));
+    } finally {
+      build.removeLab();
     }
+  }
 
-    private static List<Measurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
-        var totalRss =
-                measurement(
-                        "totalRss",
-                        "memory of all processes (RSS)",
-                        Unit.BYTES,
-                        edge.residentBytes());
-        long pss = edge.all().stream().mapToLong(ProcessStats::proportionalBytes).sum();
-        var totalPss = measurement("totalPss", "  proportional (PSS)", Unit.BYTES, pss);
-        var processes = measurement("processes", "  processes", Unit.COUNT, edge.all().size());
-        var jvm = edge.jvm();
-        var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
-        var anonymous =
-                measurement("anonymous", "  anonymous memory", Unit.BYTES, jvm.bytes("RssAnon"));
-        var threads = measurement("threads", "  threads", Unit.COUNT, jvm.number("Threads"));
-        var before = edge.cpuTime();
-        long written = edge.writes();
-        long start = System.nanoTime();
-        Await.sleep(MEASURE_TIME);
-        double seconds = (System.nanoTime() - start) / 1e9;
-        var cpuTime = edge.cpuTime().minus(before);
-        double writes = (edge.writes() - written) / seconds;
-        var jars = JarSizes.of(jvm.id());
-        return List.of(
-                totalRss,
-                totalPss,
-                processes,
-                rss,
-                anonymous,
-                threads,
-                measurement(
-                        "startCpu",
-                        "CPU time until healthy",
-                        Unit.SECONDS,
-                        startCpu.toMillis() / 1e3),
-                measurement(
-                        "settledCpu",
-                        "  including the next minute",
-                        Unit.SECONDS,
-                        before.toMillis() / 1e3),
-                measurement(
-                        "cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
-                measurement("writes", "write system calls", Unit.RATE, writes),
-                measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
-                measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));
-    }
+  private static List<Measurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
+    var totalRss =
+        measurement("totalRss", "memory of all processes (RSS)", Unit.BYTES, edge.residentBytes());
+    long pss = edge.all().stream().mapToLong(ProcessStats::proportionalBytes).sum();
+    var totalPss = measurement("totalPss", "  proportional (PSS)", Unit.BYTES, pss);
+    var processes = measurement("processes", "  processes", Unit.COUNT, edge.all().size());
+    var jvm = edge.jvm();
+    var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
+    var anonymous =
+        measurement("anonymous", "  anonymous memory", Unit.BYTES, jvm.bytes("RssAnon"));
+    var threads = measurement("threads", "  threads", Unit.COUNT, jvm.number("Threads"));
+    var before = edge.cpuTime();
+    long written = edge.writes();
+    long start = System.nanoTime();
+    Await.sleep(MEASURE_TIME);
+    double seconds = (System.nanoTime() - start) / 1e9;
+    var cpuTime = edge.cpuTime().minus(before);
+    double writes = (edge.writes() - written) / seconds;
+    var jars = JarSizes.of(jvm.id());
+    return List.of(
+        totalRss,
+        totalPss,
+        processes,
+        rss,
+        anonymous,
+        threads,
+        measurement("startCpu", "CPU time until healthy", Unit.SECONDS, startCpu.toMillis() / 1e3),
+        measurement(
+            "settledCpu", "  including the next minute", Unit.SECONDS, before.toMillis() / 1e3),
+        measurement("cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
+        measurement("writes", "write system calls", Unit.RATE, writes),
+        measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
+        measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));
+  }
 
-    private static Measurement measurement(String name, String label, Unit unit, Number value) {
-        return new Measurement(name, label, unit, value.doubleValue());
-    }
+  private static Measurement measurement(String name, String label, Unit unit, Number value) {
+    return new Measurement(name, label, unit, value.doubleValue());
+  }
 
-    /**
-     * Returns the name of the edge with the most tunnels, given the output of {@code lab status -o
-     * json}.
-     */
-    static String edge(String status) {
-        try {
-            return list(JSON.std.mapFrom(status).get("nodes")).stream()
-                    .filter(node -> List.of("edge").equals(node.get("roles")))
-                    .max(Comparator.comparingInt(node -> list(node.get("tunnels")).size()))
-                    .map(node -> String.valueOf(node.get("node")))
-                    .orElseThrow(() -> new LabException("the lab has no edge node to measure"));
-        } catch (IOException malformed) {
-            throw new LabException(
-                    "failed to parse the output of 'lab status -o json': " + status, malformed);
-        }
+  /**
+   * Returns the name of the edge with the most tunnels, given the output of {@code lab status -o
+   * json}.
+   */
+  static String edge(String status) {
+    try {
+      return list(JSON.std.mapFrom(status).get("nodes")).stream()
+          .filter(node -> List.of("edge").equals(node.get("roles")))
+          .max(Comparator.comparingInt(node -> list(node.get("tunnels")).size()))
+          .map(node -> String.valueOf(node.get("node")))
+          .orElseThrow(() -> new LabException("the lab has no edge node to measure"));
+    } catch (IOException malformed) {
+      throw new LabException(
+          "failed to parse the output of 'lab status -o json': " + status, malformed);
     }
+  }
 
-    @SuppressWarnings("unchecked") // All lists read from the status contain JSON objects.
-    private static List<Map<String, Object>> list(@Nullable Object value) {
-        return value instanceof List<?> list ? (List<Map<String, Object>>) list : List.of();
-    }
+  @SuppressWarnings("unchecked") // All lists read from the status contain JSON objects.
+  private static List<Map<String, Object>> list(@Nullable Object value) {
+    return value instanceof List<?> list ? (List<Map<String, Object>>) list : List.of();
+  }
 }

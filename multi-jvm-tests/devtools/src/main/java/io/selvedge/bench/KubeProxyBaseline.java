@@ -24,42 +24,42 @@ import org.jspecify.annotations.Nullable;
  * change, and its periodic sync interval is longer than the benchmark.
  */
 final class KubeProxyBaseline implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Pattern FULL_SYNC_METRIC =
-            Pattern.compile("kubeproxy_sync_full_proxy_rules_duration_seconds_sum.*IPv4.* (\\S+)");
+  private static final Pattern FULL_SYNC_METRIC =
+      Pattern.compile("kubeproxy_sync_full_proxy_rules_duration_seconds_sum.*IPv4.* (\\S+)");
 
-    private final Lab lab;
-    private final Netns netns;
-    private final KubernetesBinaries programs;
-    private final NftCommitCounter commits;
-    private @Nullable Process process;
-    private int createdServices;
-    private int changes;
+  private final Lab lab;
+  private final Netns netns;
+  private final KubernetesBinaries programs;
+  private final NftCommitCounter commits;
+  private @Nullable Process process;
+  private int createdServices;
+  private int changes;
 
-    KubeProxyBaseline(Lab lab, Netns netns, KubernetesBinaries programs) {
-        this.lab = lab;
-        this.netns = netns;
-        this.programs = programs;
-        this.commits = NftCommitCounter.in(netns);
-    }
+  KubeProxyBaseline(Lab lab, Netns netns, KubernetesBinaries programs) {
+    this.lab = lab;
+    this.netns = netns;
+    this.programs = programs;
+    this.commits = NftCommitCounter.in(netns);
+  }
 
-    NetnsProcesses processes() {
-        return NetnsProcesses.of(netns);
-    }
+  NetnsProcesses processes() {
+    return NetnsProcesses.of(netns);
+  }
 
-    /**
-     * Starts kube-proxy and measures two times: from process start until all service rules are
-     * installed, and the first full rule sync alone. The sync time comes from kube-proxy's own
-     * metric.
-     */
-    List<Measurement> start(SyntheticServices services) throws IOException {
-        services.create(lab, createdServices);
-        createdServices = services.size();
-        var directory = lab.files().resolve("kubernetes");
-        var config =
-                Files.writeString(
-                        directory.resolve("proxy.yaml"),
+  /**
+   * Starts kube-proxy and measures two times: from process start until all service rules are
+   * installed, and the first full rule sync alone. The sync time comes from kube-proxy's own
+   * metric.
+   */
+  List<Measurement> start(SyntheticServices services) throws IOException {
+    services.create(lab, createdServices);
+    createdServices = services.size();
+    var directory = lab.files().resolve("kubernetes");
+    var config =
+        Files.writeString(
+            directory.resolve("proxy.yaml"),
 """
 apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -70,104 +70,101 @@ clusterCIDR: 10.244.0.0/16
 nftables: { minSyncPeriod: 1ms, syncPeriod: 1h }
 conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s }
 """
-                                .formatted(lab.kubeconfig()));
-        long start = System.nanoTime();
-        var log = directory.resolve("proxy.log");
-        process = netns.start(log, programs.path("kube-proxy"), "--config=" + config);
-        var started = process;
-        if (!Await.until(TIMEOUT, () -> !started.isAlive() || fullSyncSeconds() > 0)
-                || !started.isAlive()) {
-            throw new LabException(
-                    "kube-proxy did not install its rules; its log:\n" + Files.readString(log));
-        }
-        var results =
-                List.of(
-                        services.seconds(
-                                "kubeProxyStart",
-                                "  kube-proxy: time from process start to installed rules",
-                                (System.nanoTime() - start) / 1e9),
-                        services.seconds("kubeProxyLoad", "    full load", fullSyncSeconds()));
-        awaitIdle();
-        return results;
+                .formatted(lab.kubeconfig()));
+    long start = System.nanoTime();
+    var log = directory.resolve("proxy.log");
+    process = netns.start(log, programs.path("kube-proxy"), "--config=" + config);
+    var started = process;
+    if (!Await.until(TIMEOUT, () -> !started.isAlive() || fullSyncSeconds() > 0)
+        || !started.isAlive()) {
+      throw new LabException(
+          "kube-proxy did not install its rules; its log:\n" + Files.readString(log));
     }
+    var results =
+        List.of(
+            services.seconds(
+                "kubeProxyStart",
+                "  kube-proxy: time from process start to installed rules",
+                (System.nanoTime() - start) / 1e9),
+            services.seconds("kubeProxyLoad", "    full load", fullSyncSeconds()));
+    awaitIdle();
+    return results;
+  }
 
-    /**
-     * Returns the seconds that kube-proxy has spent on full syncs, or 0 before the first sync has
-     * finished.
-     */
-    private double fullSyncSeconds() {
-        Await.sleep(
-                Duration.ofMillis(200)); // Poll slowly, because serving metrics costs kube-proxy
-        // CPU time.
-        var text =
-                netns.inside(() -> {
-                    try (var metrics =
-                            URI.create("http://127.0.0.1:10249/metrics").toURL().openStream()) {
-                        return new String(metrics.readAllBytes(), StandardCharsets.UTF_8);
-                    } catch (IOException notYet) {
-                        return "";
-                    }
-                });
-        return FULL_SYNC_METRIC
-                .matcher(text)
-                .results()
-                .mapToDouble(found -> Double.parseDouble(found.group(1)))
-                .sum();
-    }
+  /**
+   * Returns the seconds that kube-proxy has spent on full syncs, or 0 before the first sync has
+   * finished.
+   */
+  private double fullSyncSeconds() {
+    Await.sleep(Duration.ofMillis(200)); // Poll slowly, because serving metrics costs kube-proxy
+    // CPU time.
+    var text =
+        netns.inside(() -> {
+          try (var metrics = URI.create("http://127.0.0.1:10249/metrics").toURL().openStream()) {
+            return new String(metrics.readAllBytes(), StandardCharsets.UTF_8);
+          } catch (IOException notYet) {
+            return "";
+          }
+        });
+    return FULL_SYNC_METRIC
+        .matcher(text)
+        .results()
+        .mapToDouble(found -> Double.parseDouble(found.group(1)))
+        .sum();
+  }
 
-    /**
-     * Changes the address of one pod and returns the seconds from the API server's response until
-     * the change is in the kernel.
-     */
-    double change(SyntheticServices services) {
-        int service = ++changes * 7_919 % services.size();
-        var patch =
-                lab.kubectl(
-                        List.of(
-                                "patch",
-                                "endpointslice",
-                                "till" + service,
-                                "--type=merge",
-                                "-p",
-                                "{\"endpoints\":%s}"
-                                        .formatted(SyntheticServices.endpoints(service, changes))));
-        var requestSeconds = new double[1];
-        double seconds =
-                commits.untilNext(() -> {
-                    long start = System.nanoTime();
-                    ProcessRunner.runOrThrow(patch, "");
-                    requestSeconds[0] = (System.nanoTime() - start) / 1e9;
-                });
-        awaitIdle();
-        return seconds - requestSeconds[0];
-    }
+  /**
+   * Changes the address of one pod and returns the seconds from the API server's response until the
+   * change is in the kernel.
+   */
+  double change(SyntheticServices services) {
+    int service = ++changes * 7_919 % services.size();
+    var patch =
+        lab.kubectl(
+            List.of(
+                "patch",
+                "endpointslice",
+                "till" + service,
+                "--type=merge",
+                "-p",
+                "{\"endpoints\":%s}".formatted(SyntheticServices.endpoints(service, changes))));
+    var requestSeconds = new double[1];
+    double seconds =
+        commits.untilNext(() -> {
+          long start = System.nanoTime();
+          ProcessRunner.runOrThrow(patch, "");
+          requestSeconds[0] = (System.nanoTime() - start) / 1e9;
+        });
+    awaitIdle();
+    return seconds - requestSeconds[0];
+  }
 
-    private void awaitIdle() {
-        var all = processes();
-        Await.until(
-                TIMEOUT,
-                () -> {
-                    var before = all.cpuTime();
-                    Await.sleep(Duration.ofSeconds(1));
-                    return all.cpuTime().minus(before).toMillis() < 50;
-                });
-    }
+  private void awaitIdle() {
+    var all = processes();
+    Await.until(
+        TIMEOUT,
+        () -> {
+          var before = all.cpuTime();
+          Await.sleep(Duration.ofSeconds(1));
+          return all.cpuTime().minus(before).toMillis() < 50;
+        });
+  }
 
-    double rss() {
-        return (double) ProcessStats.of(Objects.requireNonNull(process).pid()).bytes("VmRSS");
-    }
+  double rss() {
+    return (double) ProcessStats.of(Objects.requireNonNull(process).pid()).bytes("VmRSS");
+  }
 
-    void stop() {
-        if (process != null) {
-            process.destroyForcibly().onExit().join();
-            process = null;
-        }
-        netns.runOrThrow("nft", "flush ruleset");
+  void stop() {
+    if (process != null) {
+      process.destroyForcibly().onExit().join();
+      process = null;
     }
+    netns.runOrThrow("nft", "flush ruleset");
+  }
 
-    @Override
-    public void close() {
-        stop();
-        commits.close();
-    }
+  @Override
+  public void close() {
+    stop();
+    commits.close();
+  }
 }

@@ -12,30 +12,29 @@ import picocli.CommandLine.Option;
  * directory.
  */
 @Command(
-        name = "kubernetes",
-        description =
-                "Measure the time and memory needed to process a large cluster,"
-                        + " read from Kubernetes and from a directory.",
-        footer = "  selvedge bench kubernetes --nodes 1000 --rounds 1")
+    name = "kubernetes",
+    description =
+        "Measure the time and memory needed to process a large cluster,"
+            + " read from Kubernetes and from a directory.",
+    footer = "  selvedge bench kubernetes --nodes 1000 --rounds 1")
 final class LargeClusterBenchCommand extends AbstractBenchCommand {
-    @Option(
-            names = "--nodes",
-            paramLabel = "N",
-            description =
-                    "Number of offline edges to create, and of Services with ten"
-                            + " pods each (default: ${DEFAULT-VALUE}).")
-    private int nodes = 1_000;
+  @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      description =
+          "Number of offline edges to create, and of Services with ten"
+              + " pods each (default: ${DEFAULT-VALUE}).")
+  private int nodes = 1_000;
 
-    @Option(
-            names = "--with-edges",
-            description =
-                    "Leave the lab's four edges running on the same CPUs while the"
-                            + " cloud node starts.")
-    private boolean withEdges;
+  @Option(
+      names = "--with-edges",
+      description =
+          "Leave the lab's four edges running on the same CPUs while the" + " cloud node starts.")
+  private boolean withEdges;
 
-    @Override
-    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
-        return new LargeClusterBenchmark(
-                current.file("examples/demo"), new SyntheticNodes(nodes), withEdges, progress);
-    }
+  @Override
+  Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+    return new LargeClusterBenchmark(
+        current.file("examples/demo"), new SyntheticNodes(nodes), withEdges, progress);
+  }
 }

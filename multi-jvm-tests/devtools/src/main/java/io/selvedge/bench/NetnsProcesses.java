@@ -19,69 +19,68 @@ import java.util.stream.Collectors;
  * @param network the namespace's name in proc(5), such as {@code net:[4026531840]}
  */
 record NetnsProcesses(String network) {
-    private static final Path PROC = Path.of("/proc");
+  private static final Path PROC = Path.of("/proc");
 
-    static NetnsProcesses of(Netns netns) {
-        return new NetnsProcesses(netns.runOrThrow("readlink", "/proc/self/ns/net").strip());
-    }
+  static NetnsProcesses of(Netns netns) {
+    return new NetnsProcesses(netns.runOrThrow("readlink", "/proc/self/ns/net").strip());
+  }
 
-    List<ProcessStats> all() {
-        return everyProcess().stream()
-                .filter(process -> network.equals(process.link("ns/net")))
-                .toList();
-    }
+  List<ProcessStats> all() {
+    return everyProcess().stream()
+        .filter(process -> network.equals(process.link("ns/net")))
+        .toList();
+  }
 
-    /** Returns the result of {@link #cpuTime} for every network namespace of the host. */
-    static Map<NetnsProcesses, Duration> cpuTimes() {
-        return everyProcess().stream()
-                .collect(
-                        Collectors.toMap(
-                                process -> new NetnsProcesses(process.link("ns/net")),
-                                ProcessStats::cpuTime,
-                                Duration::plus));
-    }
+  /** Returns the result of {@link #cpuTime} for every network namespace of the host. */
+  static Map<NetnsProcesses, Duration> cpuTimes() {
+    return everyProcess().stream()
+        .collect(
+            Collectors.toMap(
+                process -> new NetnsProcesses(process.link("ns/net")),
+                ProcessStats::cpuTime,
+                Duration::plus));
+  }
 
-    static List<ProcessStats> everyProcess() {
-        try (var directories = Files.newDirectoryStream(PROC, "[0-9]*")) {
-            var all = new ArrayList<ProcessStats>();
-            for (var directory : directories) {
-                all.add(new ProcessStats(directory));
-            }
-            return all;
-        } catch (IOException unreadable) {
-            throw new LabException("failed to list the processes in " + PROC, unreadable);
-        }
+  static List<ProcessStats> everyProcess() {
+    try (var directories = Files.newDirectoryStream(PROC, "[0-9]*")) {
+      var all = new ArrayList<ProcessStats>();
+      for (var directory : directories) {
+        all.add(new ProcessStats(directory));
+      }
+      return all;
+    } catch (IOException unreadable) {
+      throw new LabException("failed to list the processes in " + PROC, unreadable);
     }
+  }
 
-    /**
-     * Returns the total CPU time of the namespace's processes, including their exited child
-     * processes.
-     */
-    Duration cpuTime() {
-        return all().stream().map(ProcessStats::cpuTime).reduce(Duration.ZERO, Duration::plus);
-    }
+  /**
+   * Returns the total CPU time of the namespace's processes, including their exited child
+   * processes.
+   */
+  Duration cpuTime() {
+    return all().stream().map(ProcessStats::cpuTime).reduce(Duration.ZERO, Duration::plus);
+  }
 
-    /**
-     * Returns the number of write system calls made by the namespace's processes, including their
-     * exited child processes.
-     */
-    long writes() {
-        return all().stream().mapToLong(ProcessStats::writes).sum();
-    }
+  /**
+   * Returns the number of write system calls made by the namespace's processes, including their
+   * exited child processes.
+   */
+  long writes() {
+    return all().stream().mapToLong(ProcessStats::writes).sum();
+  }
 
-    /**
-     * Returns the sum of the processes' resident memory in bytes. A page that several processes
-     * share is counted once for each of them.
-     */
-    long residentBytes() {
-        return all().stream().mapToLong(ProcessStats::residentBytes).sum();
-    }
+  /**
+   * Returns the sum of the processes' resident memory in bytes. A page that several processes share
+   * is counted once for each of them.
+   */
+  long residentBytes() {
+    return all().stream().mapToLong(ProcessStats::residentBytes).sum();
+  }
 
-    ProcessStats jvm() {
-        return all().stream()
-                .filter(process -> process.link("exe").endsWith("/java"))
-                .findFirst()
-                .orElseThrow(() ->
-                        new LabException("no JVM is running in network namespace " + network));
-    }
+  ProcessStats jvm() {
+    return all().stream()
+        .filter(process -> process.link("exe").endsWith("/java"))
+        .findFirst()
+        .orElseThrow(() -> new LabException("no JVM is running in network namespace " + network));
+  }
 }

@@ -38,153 +38,145 @@ import java.util.stream.IntStream;
  * benchmark instead of improving its result.
  */
 final class PodStartMeter implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
-    /** The pause after a restart of the peer, whose node publishes one change per second. */
-    private static final Duration MOVE_INTERVAL = Duration.ofSeconds(2);
+  /** The pause after a restart of the peer, whose node publishes one change per second. */
+  private static final Duration MOVE_INTERVAL = Duration.ofSeconds(2);
 
-    private static final String INTRUSION = "intrusion";
+  private static final String INTRUSION = "intrusion";
 
-    private final Lab lab;
-    private final String serverAddress;
-    private final UdpStreamer restricted;
-    private final UdpStreamer open;
-    private final UdpStreamer intruder;
-    private final Map<String, InetSocketAddress> intruderTargets = new ConcurrentHashMap<>();
-    private final Queue<String> forbiddenMessages = new ConcurrentLinkedQueue<>();
-    private final Queue<Double> startSeconds = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger started = new AtomicInteger();
+  private final Lab lab;
+  private final String serverAddress;
+  private final UdpStreamer restricted;
+  private final UdpStreamer open;
+  private final UdpStreamer intruder;
+  private final Map<String, InetSocketAddress> intruderTargets = new ConcurrentHashMap<>();
+  private final Queue<String> forbiddenMessages = new ConcurrentLinkedQueue<>();
+  private final Queue<Double> startSeconds = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger started = new AtomicInteger();
 
-    PodStartMeter(Lab lab) {
-        this.lab = lab;
-        var server = SyntheticPolicies.name(EDGE, SERVER);
-        serverAddress = lab.podAddress(server);
-        restricted = new UdpStreamer(lab.netns(server), RESTRICTED_PORT);
-        open = new UdpStreamer(lab.netns(server), OPEN_PORT);
-        intruder = new UdpStreamer(lab.netns(SyntheticPolicies.name(EDGE, CLIENT)), 0);
-    }
+  PodStartMeter(Lab lab) {
+    this.lab = lab;
+    var server = SyntheticPolicies.name(EDGE, SERVER);
+    serverAddress = lab.podAddress(server);
+    restricted = new UdpStreamer(lab.netns(server), RESTRICTED_PORT);
+    open = new UdpStreamer(lab.netns(server), OPEN_PORT);
+    intruder = new UdpStreamer(lab.netns(SyntheticPolicies.name(EDGE, CLIENT)), 0);
+  }
 
-    /** Measures the time from the start of a peer with a new address until the server allows it. */
-    List<Measurement> movePeer(int times) {
-        var seconds = new ArrayList<Double>();
-        try (var peer = new UdpStreamer(lab.netns(SyntheticPolicies.PEER), 0)) {
-            for (int i = 0; i < times; i++) {
-                var previous = lab.podAddress(SyntheticPolicies.PEER);
-                seconds.add(restart(SyntheticPolicies.PEER, true, peer, "move" + i, restricted));
-                if (previous.equals(lab.podAddress(SyntheticPolicies.PEER))) {
-                    throw new LabException("the peer restarted with its address " + previous);
-                }
-                Await.sleep(MOVE_INTERVAL);
-            }
+  /** Measures the time from the start of a peer with a new address until the server allows it. */
+  List<Measurement> movePeer(int times) {
+    var seconds = new ArrayList<Double>();
+    try (var peer = new UdpStreamer(lab.netns(SyntheticPolicies.PEER), 0)) {
+      for (int i = 0; i < times; i++) {
+        var previous = lab.podAddress(SyntheticPolicies.PEER);
+        seconds.add(restart(SyntheticPolicies.PEER, true, peer, "move" + i, restricted));
+        if (previous.equals(lab.podAddress(SyntheticPolicies.PEER))) {
+          throw new LabException("the peer restarted with its address " + previous);
         }
-        return List.of(
-                new Measurement(
-                        "newAddressP99Seconds",
-                        "peer's new address allowed in a partition, p99",
-                        Unit.SECONDS,
-                        Measurement.percentile(seconds, 99)),
-                new Measurement(
-                        "newAddressMedianSeconds",
-                        "  median",
-                        Unit.SECONDS,
-                        Measurement.percentile(seconds, 50)));
+        Await.sleep(MOVE_INTERVAL);
+      }
     }
+    return List.of(
+        new Measurement(
+            "newAddressP99Seconds",
+            "peer's new address allowed in a partition, p99",
+            Unit.SECONDS,
+            Measurement.percentile(seconds, 99)),
+        new Measurement(
+            "newAddressMedianSeconds",
+            "  median",
+            Unit.SECONDS,
+            Measurement.percentile(seconds, 50)));
+  }
 
-    /** Restarts four pods concurrently, and counts the forbidden packets from and to them. */
-    List<Measurement> restartPods(int times) {
-        long intrusions;
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            intrusions =
-                    IntStream.range(FIRST_RESTARTING_POD, FIRST_IDLE_POD)
-                            .mapToObj(pod ->
-                                    CompletableFuture.supplyAsync(
-                                            () -> restartRepeatedly(pod, times), threads))
-                            .toList()
-                            .stream()
-                            .mapToLong(CompletableFuture::join)
-                            .sum();
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof LabException cause ? cause : failed;
+  /** Restarts four pods concurrently, and counts the forbidden packets from and to them. */
+  List<Measurement> restartPods(int times) {
+    long intrusions;
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      intrusions =
+          IntStream.range(FIRST_RESTARTING_POD, FIRST_IDLE_POD)
+              .mapToObj(pod ->
+                  CompletableFuture.supplyAsync(() -> restartRepeatedly(pod, times), threads))
+              .toList()
+              .stream()
+              .mapToLong(CompletableFuture::join)
+              .sum();
+    } catch (CompletionException failed) {
+      throw failed.getCause() instanceof LabException cause ? cause : failed;
+    }
+    long leaked = forbiddenMessages.stream().mapToLong(restricted::received).sum();
+    return List.of(
+        new Measurement("podStarts", "pod starts", Unit.COUNT, startSeconds.size()),
+        new Measurement(
+            "forbiddenPackets",
+            "  forbidden packets that arrived",
+            Unit.COUNT,
+            (double) (leaked + intrusions)),
+        new Measurement(
+            "podStartP99Seconds",
+            "  time until the first allowed packet, p99",
+            Unit.SECONDS,
+            Measurement.percentile(List.copyOf(startSeconds), 99)),
+        new Measurement(
+            "podStartMedianSeconds",
+            "  time until the first allowed packet, median",
+            Unit.SECONDS,
+            Measurement.percentile(List.copyOf(startSeconds), 50)));
+  }
+
+  /**
+   * Restarts one pod until all pods together have reached the total, and returns the number of
+   * forbidden packets that the pod received. The pod gets a new address at every second start.
+   */
+  private long restartRepeatedly(int number, int total) {
+    var pod = SyntheticPolicies.name(EDGE, number);
+    boolean allowed = number < DENIED_BY_INGRESS;
+    try (var endpoint = new UdpStreamer(lab.netns(pod), RESTRICTED_PORT)) {
+      for (int i = 0; started.getAndIncrement() < total; i++) {
+        if (i % 2 == 0) {
+          intruderTargets.put(pod, new InetSocketAddress(lab.podAddress(pod), RESTRICTED_PORT));
+          intruder.send(INTRUSION, intruderTargets.values().toArray(InetSocketAddress[]::new));
         }
-        long leaked = forbiddenMessages.stream().mapToLong(restricted::received).sum();
-        return List.of(
-                new Measurement("podStarts", "pod starts", Unit.COUNT, startSeconds.size()),
-                new Measurement(
-                        "forbiddenPackets",
-                        "  forbidden packets that arrived",
-                        Unit.COUNT,
-                        (double) (leaked + intrusions)),
-                new Measurement(
-                        "podStartP99Seconds",
-                        "  time until the first allowed packet, p99",
-                        Unit.SECONDS,
-                        Measurement.percentile(List.copyOf(startSeconds), 99)),
-                new Measurement(
-                        "podStartMedianSeconds",
-                        "  time until the first allowed packet, median",
-                        Unit.SECONDS,
-                        Measurement.percentile(List.copyOf(startSeconds), 50)));
-    }
-
-    /**
-     * Restarts one pod until all pods together have reached the total, and returns the number of
-     * forbidden packets that the pod received. The pod gets a new address at every second start.
-     */
-    private long restartRepeatedly(int number, int total) {
-        var pod = SyntheticPolicies.name(EDGE, number);
-        boolean allowed = number < DENIED_BY_INGRESS;
-        try (var endpoint = new UdpStreamer(lab.netns(pod), RESTRICTED_PORT)) {
-            for (int i = 0; started.getAndIncrement() < total; i++) {
-                if (i % 2 == 0) {
-                    intruderTargets.put(
-                            pod, new InetSocketAddress(lab.podAddress(pod), RESTRICTED_PORT));
-                    intruder.send(
-                            INTRUSION, intruderTargets.values().toArray(InetSocketAddress[]::new));
-                }
-                var message = pod + "/" + i;
-                if (!allowed) {
-                    forbiddenMessages.add(message);
-                }
-                startSeconds.add(
-                        restart(pod, i % 2 == 1, endpoint, message, allowed ? restricted : open));
-            }
-            return endpoint.received(INTRUSION);
+        var message = pod + "/" + i;
+        if (!allowed) {
+          forbiddenMessages.add(message);
         }
+        startSeconds.add(restart(pod, i % 2 == 1, endpoint, message, allowed ? restricted : open));
+      }
+      return endpoint.received(INTRUSION);
     }
+  }
 
-    /** Restarts a pod, and returns the seconds from its CNI call until its message arrived. */
-    private double restart(
-            String pod,
-            boolean newAddress,
-            UdpStreamer sender,
-            String message,
-            UdpStreamer receiver) {
-        var start = new AtomicLong();
-        lab.faultInjector()
-                .reattach(
-                        pod,
-                        newAddress,
-                        () -> {
-                            sender.send(
-                                    message,
-                                    new InetSocketAddress(serverAddress, RESTRICTED_PORT),
-                                    new InetSocketAddress(serverAddress, OPEN_PORT));
-                            start.set(System.nanoTime());
-                        });
-        while (receiver.received(message) == 0) {
-            if (System.nanoTime() - start.get() > TIMEOUT.toNanos()) {
-                throw new LabException(
-                        "pod %s did not reach the server within %d s of its start"
-                                .formatted(pod, TIMEOUT.toSeconds()));
-            }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        }
-        return (System.nanoTime() - start.get()) / 1e9;
+  /** Restarts a pod, and returns the seconds from its CNI call until its message arrived. */
+  private double restart(
+      String pod, boolean newAddress, UdpStreamer sender, String message, UdpStreamer receiver) {
+    var start = new AtomicLong();
+    lab.faultInjector()
+        .reattach(
+            pod,
+            newAddress,
+            () -> {
+              sender.send(
+                  message,
+                  new InetSocketAddress(serverAddress, RESTRICTED_PORT),
+                  new InetSocketAddress(serverAddress, OPEN_PORT));
+              start.set(System.nanoTime());
+            });
+    while (receiver.received(message) == 0) {
+      if (System.nanoTime() - start.get() > TIMEOUT.toNanos()) {
+        throw new LabException(
+            "pod %s did not reach the server within %d s of its start"
+                .formatted(pod, TIMEOUT.toSeconds()));
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
+    return (System.nanoTime() - start.get()) / 1e9;
+  }
 
-    @Override
-    public void close() {
-        List.of(restricted, open, intruder).forEach(UdpStreamer::close);
-    }
+  @Override
+  public void close() {
+    List.of(restricted, open, intruder).forEach(UdpStreamer::close);
+  }
 }

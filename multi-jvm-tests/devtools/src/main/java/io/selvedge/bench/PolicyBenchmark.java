@@ -41,278 +41,266 @@ import java.util.stream.Stream;
  * @param settleTime the idle time before memory is read, in which the JVMs shrink their heaps
  */
 record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
-        implements Benchmark {
-    private static final String CONTROL_EDGE = "edge2";
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(30);
-    private static final int LOAD_ATTEMPTS = 3;
-    private static final int LOG_LINES = 30;
-    private static final int WARM_UP_CHANGES = 20;
-    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
-    private static final Duration SLICE = Duration.ofMillis(250);
+    implements Benchmark {
+  private static final String CONTROL_EDGE = "edge2";
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(30);
+  private static final int LOAD_ATTEMPTS = 3;
+  private static final int LOG_LINES = 30;
+  private static final int WARM_UP_CHANGES = 20;
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+  private static final Duration SLICE = Duration.ofMillis(250);
 
-    /** The time after which the records of a change are assumed to be lost, and are sent again. */
-    private static final Duration RESEND_INTERVAL = Duration.ofSeconds(2);
+  /** The time after which the records of a change are assumed to be lost, and are sent again. */
+  private static final Duration RESEND_INTERVAL = Duration.ofSeconds(2);
 
-    /** The size of each part of the benchmark, as described by {@link PolicyBenchCommand}. */
-    record Size(
-            int policies,
-            int pods,
-            int localPods,
-            int changes,
-            int starts,
-            int moves,
-            int slices) {}
+  /** The size of each part of the benchmark, as described by {@link PolicyBenchCommand}. */
+  record Size(
+      int policies, int pods, int localPods, int changes, int starts, int moves, int slices) {}
 
-    @Override
-    public List<Measurement> measure(GitCheckout build) {
-        try {
-            progress.print("starting two edges with %d pods each".formatted(size.localPods()));
-            var lab = ServiceBenchmark.up(build, "policy.yaml", labPods(), progress);
-            Await.require(
-                    TIMEOUT,
-                    "the edges did not establish their direct tunnels before the timeout",
-                    () -> isDirect(lab, EDGE, PEER_EDGE) && isDirect(lab, CONTROL_EDGE, "edge4"));
-            lab.process(PolicyRecordSender.CONNECTOR).kill();
-            try (var sender = new PolicyRecordSender(lab)) {
-                return measure(lab, sender);
-            } catch (RuntimeException failed) {
-                progress.print("last log lines of " + EDGE + ":");
-                lab.process(EDGE).logTail(LOG_LINES).forEach(progress::print);
-                throw failed;
-            }
-        } catch (IOException failed) {
-            throw new LabException("the policy benchmark failed: " + failed.getMessage(), failed);
-        } finally {
-            build.removeLab();
-        }
+  @Override
+  public List<Measurement> measure(GitCheckout build) {
+    try {
+      progress.print("starting two edges with %d pods each".formatted(size.localPods()));
+      var lab = ServiceBenchmark.up(build, "policy.yaml", labPods(), progress);
+      Await.require(
+          TIMEOUT,
+          "the edges did not establish their direct tunnels before the timeout",
+          () -> isDirect(lab, EDGE, PEER_EDGE) && isDirect(lab, CONTROL_EDGE, "edge4"));
+      lab.process(PolicyRecordSender.CONNECTOR).kill();
+      try (var sender = new PolicyRecordSender(lab)) {
+        return measure(lab, sender);
+      } catch (RuntimeException failed) {
+        progress.print("last log lines of " + EDGE + ":");
+        lab.process(EDGE).logTail(LOG_LINES).forEach(progress::print);
+        throw failed;
+      }
+    } catch (IOException failed) {
+      throw new LabException("the policy benchmark failed: " + failed.getMessage(), failed);
+    } finally {
+      build.removeLab();
     }
+  }
 
-    private List<Measurement> measure(Lab lab, PolicyRecordSender sender) throws IOException {
-        var results = new ArrayList<Measurement>();
-        var all = load(lab, sender, size.policies(), 0);
-        report(results, memory(lab));
-        report(results, connectionRate(lab));
-        var withAll = timeChanges(lab, sender, all);
-        report(results, latencies(withAll, "", size.policies()));
-        int fewer = Math.max(20, size.policies() / 10);
-        var few = load(lab, sender, fewer, all.markerPort());
-        var withFew = timeChanges(lab, sender, few);
-        report(results, latencies(withFew, "FewPolicies", fewer));
-        report(results, List.of(growth(withAll, withFew, fewer)));
-        load(lab, sender, size.policies(), few.markerPort());
-        lab.cut(NetworkPartition.of("cloud", null));
-        try (var meter = new PodStartMeter(lab)) {
-            report(results, meter.movePeer(size.moves()));
-            report(results, meter.restartPods(size.starts()));
-        }
-        return results;
+  private List<Measurement> measure(Lab lab, PolicyRecordSender sender) throws IOException {
+    var results = new ArrayList<Measurement>();
+    var all = load(lab, sender, size.policies(), 0);
+    report(results, memory(lab));
+    report(results, connectionRate(lab));
+    var withAll = timeChanges(lab, sender, all);
+    report(results, latencies(withAll, "", size.policies()));
+    int fewer = Math.max(20, size.policies() / 10);
+    var few = load(lab, sender, fewer, all.markerPort());
+    var withFew = timeChanges(lab, sender, few);
+    report(results, latencies(withFew, "FewPolicies", fewer));
+    report(results, List.of(growth(withAll, withFew, fewer)));
+    load(lab, sender, size.policies(), few.markerPort());
+    lab.cut(NetworkPartition.of("cloud", null));
+    try (var meter = new PodStartMeter(lab)) {
+      report(results, meter.movePeer(size.moves()));
+      report(results, meter.restartPods(size.starts()));
     }
+    return results;
+  }
 
-    private void report(List<Measurement> results, List<Measurement> part) {
-        part.forEach(result -> progress.print(result.label() + ": " + result.text()));
-        results.addAll(part);
+  private void report(List<Measurement> results, List<Measurement> part) {
+    part.forEach(result -> progress.print(result.label() + ": " + result.text()));
+    results.addAll(part);
+  }
+
+  private Stream<String> labPods() {
+    var entry = "{ name: %s, node: %s, namespace: %s }";
+    var local =
+        Stream.of(EDGE, CONTROL_EDGE)
+            .flatMap(edge ->
+                IntStream.range(0, size.localPods())
+                    .mapToObj(pod ->
+                        entry.formatted(
+                            SyntheticPolicies.name(edge, pod),
+                            edge,
+                            SyntheticPolicies.namespace(pod))));
+    var peer = entry.formatted(SyntheticPolicies.PEER, PEER_EDGE, SyntheticPolicies.namespace(0));
+    return Stream.concat(local, Stream.of(peer));
+  }
+
+  private static boolean isDirect(Lab lab, String node, String peer) {
+    var tunnel = lab.requireStatus(node).tunnel(peer);
+    return tunnel != null && tunnel.isDirect();
+  }
+
+  /** Sends a new set of policies, and waits until the kernel enforces it. */
+  private SyntheticPolicies load(
+      Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort) {
+    progress.print("loading %d policies and %d pods".formatted(policies, size.pods()));
+    var state = new SyntheticPolicies(policies, size.pods(), size.localPods(), previousMarkerPort);
+    for (int attempt = 0; attempt < LOAD_ATTEMPTS; attempt++) {
+      sender.load(state.intent(), List.of(EDGE, PEER_EDGE));
+      if (Await.until(LOAD_TIMEOUT, () -> isEnforced(lab, state))) {
+        return state;
+      }
     }
+    throw new LabException(EDGE + " did not enforce the policies before the timeout");
+  }
 
-    private Stream<String> labPods() {
-        var entry = "{ name: %s, node: %s, namespace: %s }";
-        var local =
-                Stream.of(EDGE, CONTROL_EDGE)
-                        .flatMap(edge ->
-                                IntStream.range(0, size.localPods())
-                                        .mapToObj(pod ->
-                                                entry.formatted(
-                                                        SyntheticPolicies.name(edge, pod),
-                                                        edge,
-                                                        SyntheticPolicies.namespace(pod))));
-        var peer =
-                entry.formatted(SyntheticPolicies.PEER, PEER_EDGE, SyntheticPolicies.namespace(0));
-        return Stream.concat(local, Stream.of(peer));
-    }
+  /**
+   * Returns whether the server's kernel refuses the current marker port, on which nothing listens,
+   * and the policies drop the previous one.
+   */
+  private static boolean isEnforced(Lab lab, SyntheticPolicies state) {
+    var client = lab.netns(SyntheticPolicies.name(EDGE, CLIENT));
+    var server = lab.podAddress(SyntheticPolicies.name(EDGE, SERVER));
+    return new ServiceConnectionTester(client, server, state.markerPort())
+            .once()
+            .equals(ServiceConnectionTester.REFUSED)
+        && new ServiceConnectionTester(client, server, state.markerPort() - 1).once().isEmpty();
+  }
 
-    private static boolean isDirect(Lab lab, String node, String peer) {
-        var tunnel = lab.requireStatus(node).tunnel(peer);
-        return tunnel != null && tunnel.isDirect();
-    }
-
-    /** Sends a new set of policies, and waits until the kernel enforces it. */
-    private SyntheticPolicies load(
-            Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort) {
-        progress.print("loading %d policies and %d pods".formatted(policies, size.pods()));
-        var state =
-                new SyntheticPolicies(policies, size.pods(), size.localPods(), previousMarkerPort);
-        for (int attempt = 0; attempt < LOAD_ATTEMPTS; attempt++) {
-            sender.load(state.intent(), List.of(EDGE, PEER_EDGE));
-            if (Await.until(LOAD_TIMEOUT, () -> isEnforced(lab, state))) {
-                return state;
-            }
-        }
-        throw new LabException(EDGE + " did not enforce the policies before the timeout");
-    }
-
-    /**
-     * Returns whether the server's kernel refuses the current marker port, on which nothing
-     * listens, and the policies drop the previous one.
-     */
-    private static boolean isEnforced(Lab lab, SyntheticPolicies state) {
-        var client = lab.netns(SyntheticPolicies.name(EDGE, CLIENT));
-        var server = lab.podAddress(SyntheticPolicies.name(EDGE, SERVER));
-        return new ServiceConnectionTester(client, server, state.markerPort())
-                        .once()
-                        .equals(ServiceConnectionTester.REFUSED)
-                && new ServiceConnectionTester(client, server, state.markerPort() - 1)
-                        .once()
-                        .isEmpty();
-    }
-
-    private List<Measurement> memory(Lab lab) {
-        Await.sleep(settleTime);
-        var with = NetnsProcesses.of(lab.netns(EDGE)).jvm();
-        var without = NetnsProcesses.of(lab.netns(CONTROL_EDGE)).jvm();
-        var differences =
-                DoubleStream.generate(() -> {
-                    Await.sleep(Duration.ofSeconds(1));
-                    return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
-                });
-        return List.of(
-                new Measurement(
-                        "rssMiB",
-                        "additional memory of the edge",
-                        Unit.MEBIBYTES,
-                        ServiceBenchmark.median(differences.limit(5)) / (1 << 20)),
-                new Measurement(
-                        "rssWithoutMiB",
-                        "  memory without enforcement",
-                        Unit.MEBIBYTES,
-                        (double) without.bytes("VmRSS") / (1 << 20)));
-    }
-
-    /** Measures the two edges in short alternating slices, so that other load affects both. */
-    private List<Measurement> connectionRate(Lab lab) throws IOException {
-        connectionsPerSecond(lab, EDGE);
-        connectionsPerSecond(lab, CONTROL_EDGE);
-        var rates = DoubleStream.builder();
-        var ratios = DoubleStream.builder();
-        for (int slice = 0; slice < size.slices(); slice++) {
-            boolean withFirst = slice % 2 == 0;
-            double first = connectionsPerSecond(lab, withFirst ? EDGE : CONTROL_EDGE);
-            double second = connectionsPerSecond(lab, withFirst ? CONTROL_EDGE : EDGE);
-            rates.add(withFirst ? first : second);
-            ratios.add(withFirst ? first / second : second / first);
-        }
-        return List.of(
-                new Measurement(
-                        "connectionRate",
-                        "new connections between two pods",
-                        Unit.RATE,
-                        ServiceBenchmark.median(rates.build())),
-                new Measurement(
-                        "connectionRateRatio",
-                        "  relative to an edge without enforcement",
-                        Unit.RATIO,
-                        ServiceBenchmark.median(ratios.build())));
-    }
-
-    /** Opens, accepts and resets connections between two pods of an edge, on one thread. */
-    private static double connectionsPerSecond(Lab lab, String edge) throws IOException {
-        var server = SyntheticPolicies.name(edge, SERVER);
-        var target = new InetSocketAddress(lab.podAddress(server), OPEN_PORT);
-        try (var listener = lab.netns(server).inside(() -> new ServerSocket(OPEN_PORT))) {
-            listener.setSoTimeout(CONNECT_TIMEOUT_MILLIS);
-            return lab.netns(SyntheticPolicies.name(edge, CLIENT))
-                    .inside(() -> {
-                        long start = System.nanoTime();
-                        int connections = 0;
-                        while (System.nanoTime() - start < SLICE.toNanos()) {
-                            connect(target, listener);
-                            connections++;
-                        }
-                        return connections * 1e9 / (System.nanoTime() - start);
-                    });
-        }
-    }
-
-    private static void connect(InetSocketAddress target, ServerSocket listener)
-            throws IOException {
-        Socket accepted;
-        try (var socket = new Socket()) {
-            // A reset leaves no socket in TIME_WAIT, which would exhaust the client's ports.
-            socket.setSoLinger(true, 0);
-            socket.connect(target, CONNECT_TIMEOUT_MILLIS);
-            accepted = listener.accept();
-        }
-        accepted.close();
-    }
-
-    /** Alternates the kinds of change, and returns the milliseconds until each was committed. */
-    private Map<Change, List<Double>> timeChanges(
-            Lab lab, PolicyRecordSender sender, SyntheticPolicies state) {
-        var millis = new EnumMap<Change, List<Double>>(Change.class);
-        try (var commits = NftCommitCounter.in(lab.netns(EDGE))) {
-            for (int i = -WARM_UP_CHANGES; i < size.changes(); i++) {
-                for (var change : Change.values()) {
-                    state.apply(change);
-                    var send = sender.prepareChange(state.intent(), EDGE);
-                    double seconds = commits.untilNext(send, RESEND_INTERVAL);
-                    if (i >= 0) {
-                        millis.computeIfAbsent(change, _ -> new ArrayList<>()).add(seconds * 1_000);
-                    }
-                }
-            }
-        }
-        var table =
-                lab.netns(EDGE)
-                        .runOrThrow("nft", "list table inet " + NftTableName.POLICY.shortName());
-        var address = Pattern.compile(Pattern.quote(state.latestAddress().toString()) + "\\b");
-        if (!address.matcher(table).find() || !isEnforced(lab, state)) {
-            throw new LabException(
-                    "the measurement is invalid: the kernel lacks the latest policy or pod change");
-        }
-        return millis;
-    }
-
-    private static List<Measurement> latencies(
-            Map<Change, List<Double>> samples, String suffix, int policies) {
-        var results = new ArrayList<Measurement>();
-        results.add(
-                millis(
-                        "changeP99Millis" + suffix,
-                        "%d policies: change until it is in the kernel, p99".formatted(policies),
-                        samples.values().stream()
-                                .mapToDouble(values -> percentile(values, 99))
-                                .max()
-                                .orElseThrow()));
-        samples.forEach((change, values) -> {
-            results.add(
-                    millis(
-                            change.key + "P99Millis" + suffix,
-                            "  " + change.label + ", p99",
-                            percentile(values, 99)));
-            results.add(
-                    millis(
-                            change.key + "MedianMillis" + suffix,
-                            "  " + change.label + ", median",
-                            percentile(values, 50)));
+  private List<Measurement> memory(Lab lab) {
+    Await.sleep(settleTime);
+    var with = NetnsProcesses.of(lab.netns(EDGE)).jvm();
+    var without = NetnsProcesses.of(lab.netns(CONTROL_EDGE)).jvm();
+    var differences =
+        DoubleStream.generate(() -> {
+          Await.sleep(Duration.ofSeconds(1));
+          return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
         });
-        return results;
-    }
+    return List.of(
+        new Measurement(
+            "rssMiB",
+            "additional memory of the edge",
+            Unit.MEBIBYTES,
+            ServiceBenchmark.median(differences.limit(5)) / (1 << 20)),
+        new Measurement(
+            "rssWithoutMiB",
+            "  memory without enforcement",
+            Unit.MEBIBYTES,
+            (double) without.bytes("VmRSS") / (1 << 20)));
+  }
 
-    /** Compares medians, because a p99 depends on too few samples to show a trend. */
-    private Measurement growth(
-            Map<Change, List<Double>> withAll, Map<Change, List<Double>> withFew, int fewer) {
-        double ratio = 0;
-        for (var kind : withAll.entrySet()) {
-            var baseline = Objects.requireNonNull(withFew.get(kind.getKey()));
-            ratio = Math.max(ratio, percentile(kind.getValue(), 50) / percentile(baseline, 50));
+  /** Measures the two edges in short alternating slices, so that other load affects both. */
+  private List<Measurement> connectionRate(Lab lab) throws IOException {
+    connectionsPerSecond(lab, EDGE);
+    connectionsPerSecond(lab, CONTROL_EDGE);
+    var rates = DoubleStream.builder();
+    var ratios = DoubleStream.builder();
+    for (int slice = 0; slice < size.slices(); slice++) {
+      boolean withFirst = slice % 2 == 0;
+      double first = connectionsPerSecond(lab, withFirst ? EDGE : CONTROL_EDGE);
+      double second = connectionsPerSecond(lab, withFirst ? CONTROL_EDGE : EDGE);
+      rates.add(withFirst ? first : second);
+      ratios.add(withFirst ? first / second : second / first);
+    }
+    return List.of(
+        new Measurement(
+            "connectionRate",
+            "new connections between two pods",
+            Unit.RATE,
+            ServiceBenchmark.median(rates.build())),
+        new Measurement(
+            "connectionRateRatio",
+            "  relative to an edge without enforcement",
+            Unit.RATIO,
+            ServiceBenchmark.median(ratios.build())));
+  }
+
+  /** Opens, accepts and resets connections between two pods of an edge, on one thread. */
+  private static double connectionsPerSecond(Lab lab, String edge) throws IOException {
+    var server = SyntheticPolicies.name(edge, SERVER);
+    var target = new InetSocketAddress(lab.podAddress(server), OPEN_PORT);
+    try (var listener = lab.netns(server).inside(() -> new ServerSocket(OPEN_PORT))) {
+      listener.setSoTimeout(CONNECT_TIMEOUT_MILLIS);
+      return lab.netns(SyntheticPolicies.name(edge, CLIENT))
+          .inside(() -> {
+            long start = System.nanoTime();
+            int connections = 0;
+            while (System.nanoTime() - start < SLICE.toNanos()) {
+              connect(target, listener);
+              connections++;
+            }
+            return connections * 1e9 / (System.nanoTime() - start);
+          });
+    }
+  }
+
+  private static void connect(InetSocketAddress target, ServerSocket listener) throws IOException {
+    Socket accepted;
+    try (var socket = new Socket()) {
+      // A reset leaves no socket in TIME_WAIT, which would exhaust the client's ports.
+      socket.setSoLinger(true, 0);
+      socket.connect(target, CONNECT_TIMEOUT_MILLIS);
+      accepted = listener.accept();
+    }
+    accepted.close();
+  }
+
+  /** Alternates the kinds of change, and returns the milliseconds until each was committed. */
+  private Map<Change, List<Double>> timeChanges(
+      Lab lab, PolicyRecordSender sender, SyntheticPolicies state) {
+    var millis = new EnumMap<Change, List<Double>>(Change.class);
+    try (var commits = NftCommitCounter.in(lab.netns(EDGE))) {
+      for (int i = -WARM_UP_CHANGES; i < size.changes(); i++) {
+        for (var change : Change.values()) {
+          state.apply(change);
+          var send = sender.prepareChange(state.intent(), EDGE);
+          double seconds = commits.untilNext(send, RESEND_INTERVAL);
+          if (i >= 0) {
+            millis.computeIfAbsent(change, _ -> new ArrayList<>()).add(seconds * 1_000);
+          }
         }
-        return new Measurement(
-                "changeGrowthRatio",
-                "median change with %d policies relative to %d".formatted(size.policies(), fewer),
-                Unit.RATIO,
-                ratio);
+      }
     }
+    var table =
+        lab.netns(EDGE).runOrThrow("nft", "list table inet " + NftTableName.POLICY.shortName());
+    var address = Pattern.compile(Pattern.quote(state.latestAddress().toString()) + "\\b");
+    if (!address.matcher(table).find() || !isEnforced(lab, state)) {
+      throw new LabException(
+          "the measurement is invalid: the kernel lacks the latest policy or pod change");
+    }
+    return millis;
+  }
 
-    private static Measurement millis(String name, String label, double value) {
-        return new Measurement(name, label, Unit.LATENCY_MILLIS, value);
+  private static List<Measurement> latencies(
+      Map<Change, List<Double>> samples, String suffix, int policies) {
+    var results = new ArrayList<Measurement>();
+    results.add(
+        millis(
+            "changeP99Millis" + suffix,
+            "%d policies: change until it is in the kernel, p99".formatted(policies),
+            samples.values().stream()
+                .mapToDouble(values -> percentile(values, 99))
+                .max()
+                .orElseThrow()));
+    samples.forEach((change, values) -> {
+      results.add(
+          millis(
+              change.key + "P99Millis" + suffix,
+              "  " + change.label + ", p99",
+              percentile(values, 99)));
+      results.add(
+          millis(
+              change.key + "MedianMillis" + suffix,
+              "  " + change.label + ", median",
+              percentile(values, 50)));
+    });
+    return results;
+  }
+
+  /** Compares medians, because a p99 depends on too few samples to show a trend. */
+  private Measurement growth(
+      Map<Change, List<Double>> withAll, Map<Change, List<Double>> withFew, int fewer) {
+    double ratio = 0;
+    for (var kind : withAll.entrySet()) {
+      var baseline = Objects.requireNonNull(withFew.get(kind.getKey()));
+      ratio = Math.max(ratio, percentile(kind.getValue(), 50) / percentile(baseline, 50));
     }
+    return new Measurement(
+        "changeGrowthRatio",
+        "median change with %d policies relative to %d".formatted(size.policies(), fewer),
+        Unit.RATIO,
+        ratio);
+  }
+
+  private static Measurement millis(String name, String label, double value) {
+    return new Measurement(name, label, Unit.LATENCY_MILLIS, value);
+  }
 }

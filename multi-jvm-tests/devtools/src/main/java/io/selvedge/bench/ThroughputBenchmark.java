@@ -31,292 +31,275 @@ import java.util.stream.Collectors;
  * backend, and the candidates that need the plugin are omitted.
  */
 record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progress)
-        implements Benchmark {
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final int ROUNDS = 7;
+    implements Benchmark {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final int ROUNDS = 7;
 
-    /** A way to connect two pods. The suffix completes the names of its measurements. */
-    enum Candidate {
-        SELVEDGE("", "Selvedge"),
-        RELAYED("Relayed", "Selvedge, relayed"),
-        LIBIPSEC("Libipsec", "Selvedge with libipsec"),
-        NEBULA("Nebula", "Nebula"),
-        WIREGUARD("Wireguard", "wireguard-go"),
-        PLAIN("Plain", "no tunnel"),
-        RULES("RulesOnly", "no tunnel, with Selvedge's rules"),
-        TWO_TUNNELS("TwoTunnels", "ESP plugin without rules, 2 tunnels"),
-        MANY_TUNNELS("ManyTunnels", "ESP plugin without rules, 2,000 tunnels");
+  /** A way to connect two pods. The suffix completes the names of its measurements. */
+  enum Candidate {
+    SELVEDGE("", "Selvedge"),
+    RELAYED("Relayed", "Selvedge, relayed"),
+    LIBIPSEC("Libipsec", "Selvedge with libipsec"),
+    NEBULA("Nebula", "Nebula"),
+    WIREGUARD("Wireguard", "wireguard-go"),
+    PLAIN("Plain", "no tunnel"),
+    RULES("RulesOnly", "no tunnel, with Selvedge's rules"),
+    TWO_TUNNELS("TwoTunnels", "ESP plugin without rules, 2 tunnels"),
+    MANY_TUNNELS("ManyTunnels", "ESP plugin without rules, 2,000 tunnels");
 
-        private final String suffix;
-        private final String label;
+    private final String suffix;
+    private final String label;
 
-        Candidate(String suffix, String label) {
-            this.suffix = suffix;
-            this.label = label;
-        }
-
-        boolean measuresBulk() {
-            return compareTo(WIREGUARD) <= 0;
-        }
+    Candidate(String suffix, String label) {
+      this.suffix = suffix;
+      this.label = label;
     }
 
-    /** The path between the pods of two edges, as their status must report it. */
-    private record LabPath(String from, String to, String path, String esp, List<String> nodes) {
-        PodTraffic traffic(Lab lab) {
-            return new PodTraffic(
-                    lab.netns(from + "-a"),
-                    lab.netns(to + "-a"),
-                    lab.podAddress(to + "-a"),
-                    nodes.stream().map(lab::netns).toList());
-        }
+    boolean measuresBulk() {
+      return compareTo(WIREGUARD) <= 0;
+    }
+  }
 
-        boolean isEffective(Lab lab) {
-            return nodes.stream().allMatch(node -> usesBackend(lab, node, esp))
-                    && usesPath(lab, from, to)
-                    && usesPath(lab, to, from);
-        }
-
-        private boolean usesPath(Lab lab, String node, String peer) {
-            var tunnel = lab.requireStatus(node).tunnel(peer);
-            return tunnel != null
-                    && tunnel.path().equals(path)
-                    && tunnel.health().equals("healthy");
-        }
+  /** The path between the pods of two edges, as their status must report it. */
+  private record LabPath(String from, String to, String path, String esp, List<String> nodes) {
+    PodTraffic traffic(Lab lab) {
+      return new PodTraffic(
+          lab.netns(from + "-a"),
+          lab.netns(to + "-a"),
+          lab.podAddress(to + "-a"),
+          nodes.stream().map(lab::netns).toList());
     }
 
-    @Override
-    public List<Measurement> measure(GitCheckout build) {
-        progress.print("starting the lab");
-        return build.measureLab(manifests, progress, lab -> measure(build, lab));
+    boolean isEffective(Lab lab) {
+      return nodes.stream().allMatch(node -> usesBackend(lab, node, esp))
+          && usesPath(lab, from, to)
+          && usesPath(lab, to, from);
     }
 
-    private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
-        boolean hasPlugin = Files.isDirectory(build.file("node-runtime/esp-plugin"));
-        var paths = new LinkedHashMap<Candidate, LabPath>();
-        paths.put(
-                Candidate.SELVEDGE,
-                new LabPath("edge1", "edge2", "lan", "userspace", List.of("edge1", "edge2")));
-        paths.put(
-                Candidate.RELAYED,
-                new LabPath(
-                        "edge1",
-                        "edge5",
-                        "relay",
-                        "userspace",
-                        List.of("edge1", "cloud1", "edge5")));
-        if (hasPlugin) {
-            paths.put(
-                    Candidate.LIBIPSEC,
-                    new LabPath("edge3", "edge4", "lan", "libipsec", List.of("edge3", "edge4")));
-        }
-        var candidates = new LinkedHashMap<Candidate, PodTraffic>();
-        lab.cut(NetworkPartition.of("edge1", "edge5"));
-        for (var each : paths.entrySet()) {
-            for (var node : each.getValue().nodes()) {
-                selectBackend(build, lab, node, each.getValue().esp());
-            }
-            candidates.put(each.getKey(), each.getValue().traffic(lab));
-        }
-        paths.values().forEach(path -> await(lab, path));
+    private boolean usesPath(Lab lab, String node, String peer) {
+      var tunnel = lab.requireStatus(node).tunnel(peer);
+      return tunnel != null && tunnel.path().equals(path) && tunnel.health().equals("healthy");
+    }
+  }
 
-        progress.print("starting the other candidates");
-        var lan = lab.netns("box-plant");
-        lan.nft("flush ruleset"); // The lab's counters would add to the cost of every packet.
-        candidates.put(Candidate.NEBULA, new HostPair(lab, lan, 1).nebula());
-        candidates.put(Candidate.WIREGUARD, new HostPair(lab, lan, 2).wireguard(wireguard));
-        candidates.put(Candidate.PLAIN, new HostPair(lab, lan, 3).plain());
-        candidates.put(Candidate.RULES, new HostPair(lab, lan, 4).plainWithRules(lab));
-        if (hasPlugin) {
-            var plugin = build.file("target/dist/libstrongswan-selvedge-esp.so");
-            candidates.put(Candidate.TWO_TUNNELS, new HostPair(lab, lan, 5).plugin(plugin, 2));
-            candidates.put(Candidate.MANY_TUNNELS, new HostPair(lab, lan, 6).plugin(plugin, 2_000));
-        }
-        for (var router : List.of("wan", "box-cloud", "box-plant", "box-remote")) {
-            for (var link :
-                    lab.netns(router)
-                            .runOrThrow("ip", "-brief", "link", "show", "type", "veth")
-                            .lines()
-                            .toList()) {
-                splitBatches(lab.netns(router), link.substring(0, link.indexOf('@')));
-            }
-        }
-        for (var traffic : candidates.values()) {
-            traffic.hosts().forEach(host -> splitBatches(host, "eth0"));
-            traffic.receiver().runOrThrow("iperf3", "--server", "--daemon");
-            var _ = traffic.cpuSecondsPerMillionPackets(); // warms up
-        }
+  @Override
+  public List<Measurement> measure(GitCheckout build) {
+    progress.print("starting the lab");
+    return build.measureLab(manifests, progress, lab -> measure(build, lab));
+  }
 
-        var rounds = new ArrayList<List<Measurement>>();
-        for (int round = 1; round <= ROUNDS; round++) {
-            var bulk = new LinkedHashMap<Candidate, PodTraffic.Bulk>();
-            var packets = new LinkedHashMap<Candidate, Double>();
-            for (var each : candidates.entrySet()) {
-                var path = paths.get(each.getKey());
-                if (path != null) {
-                    await(lab, path);
-                }
-                packets.put(each.getKey(), each.getValue().cpuSecondsPerMillionPackets());
-                if (each.getKey().measuresBulk()) {
-                    bulk.put(each.getKey(), each.getValue().bulk(lab.files().resolve("ping.log")));
-                }
-                if (path != null && !path.isEffective(lab)) {
-                    throw new LabException("the traffic left " + path + " during the measurement");
-                }
-            }
-            var measurements = measurements(bulk, packets);
-            progress.print(
-                    "measurement %d of %d: %s"
-                            .formatted(
-                                    round,
-                                    ROUNDS,
-                                    measurements.stream()
-                                            .filter(each -> each.unit() == Unit.RATIO)
-                                            .map(each -> each.name() + " " + each.text())
-                                            .toList()));
-            rounds.add(measurements);
-        }
-        return new MeasurementSeries(GitCheckout.LAB, rounds).medians();
+  private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
+    boolean hasPlugin = Files.isDirectory(build.file("node-runtime/esp-plugin"));
+    var paths = new LinkedHashMap<Candidate, LabPath>();
+    paths.put(
+        Candidate.SELVEDGE,
+        new LabPath("edge1", "edge2", "lan", "userspace", List.of("edge1", "edge2")));
+    paths.put(
+        Candidate.RELAYED,
+        new LabPath("edge1", "edge5", "relay", "userspace", List.of("edge1", "cloud1", "edge5")));
+    if (hasPlugin) {
+      paths.put(
+          Candidate.LIBIPSEC,
+          new LabPath("edge3", "edge4", "lan", "libipsec", List.of("edge3", "edge4")));
+    }
+    var candidates = new LinkedHashMap<Candidate, PodTraffic>();
+    lab.cut(NetworkPartition.of("edge1", "edge5"));
+    for (var each : paths.entrySet()) {
+      for (var node : each.getValue().nodes()) {
+        selectBackend(build, lab, node, each.getValue().esp());
+      }
+      candidates.put(each.getKey(), each.getValue().traffic(lab));
+    }
+    paths.values().forEach(path -> await(lab, path));
+
+    progress.print("starting the other candidates");
+    var lan = lab.netns("box-plant");
+    lan.nft("flush ruleset"); // The lab's counters would add to the cost of every packet.
+    candidates.put(Candidate.NEBULA, new HostPair(lab, lan, 1).nebula());
+    candidates.put(Candidate.WIREGUARD, new HostPair(lab, lan, 2).wireguard(wireguard));
+    candidates.put(Candidate.PLAIN, new HostPair(lab, lan, 3).plain());
+    candidates.put(Candidate.RULES, new HostPair(lab, lan, 4).plainWithRules(lab));
+    if (hasPlugin) {
+      var plugin = build.file("target/dist/libstrongswan-selvedge-esp.so");
+      candidates.put(Candidate.TWO_TUNNELS, new HostPair(lab, lan, 5).plugin(plugin, 2));
+      candidates.put(Candidate.MANY_TUNNELS, new HostPair(lab, lan, 6).plugin(plugin, 2_000));
+    }
+    for (var router : List.of("wan", "box-cloud", "box-plant", "box-remote")) {
+      for (var link :
+          lab.netns(router)
+              .runOrThrow("ip", "-brief", "link", "show", "type", "veth")
+              .lines()
+              .toList()) {
+        splitBatches(lab.netns(router), link.substring(0, link.indexOf('@')));
+      }
+    }
+    for (var traffic : candidates.values()) {
+      traffic.hosts().forEach(host -> splitBatches(host, "eth0"));
+      traffic.receiver().runOrThrow("iperf3", "--server", "--daemon");
+      var _ = traffic.cpuSecondsPerMillionPackets(); // warms up
     }
 
-    /**
-     * Returns the measurements of one round.
-     *
-     * @param packets the CPU seconds for a million small packets
-     */
-    static List<Measurement> measurements(
-            Map<Candidate, PodTraffic.Bulk> bulk, Map<Candidate, Double> packets) {
-        var all = new ArrayList<Measurement>();
-        bulk.forEach((of, result) ->
-                all.add(
-                        value(
-                                "cpuPerGiB",
-                                "CPU time per GiB",
-                                of,
-                                Unit.SECONDS,
-                                result.cpuSecondsPerGiB())));
-        packets.forEach((of, seconds) ->
-                all.add(
-                        value(
-                                "cpuPerMillionPackets",
-                                "CPU time per million packets",
-                                of,
-                                Unit.SECONDS,
-                                seconds)));
-        bulk.forEach((of, result) ->
-                all.add(
-                        value(
-                                "bytesPerSecond",
-                                "throughput per second",
-                                of,
-                                Unit.BYTES,
-                                result.bytesPerSecond())));
-        bulk.forEach((of, result) ->
-                all.add(
-                        value(
-                                "loadedRoundTrip",
-                                "round trip under load",
-                                of,
-                                Unit.LATENCY_MILLIS,
-                                result.roundTripMillis())));
-        var values = all.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
-        for (var other : List.of(Candidate.WIREGUARD, Candidate.LIBIPSEC, Candidate.NEBULA)) {
-            ratio(values, "cpuPerGiB", "cpuPerGiB" + other.suffix)
-                    .ifPresent(ratio ->
-                            all.add(
-                                    new Measurement(
-                                            "cpuPerGiBRatioTo" + other.suffix,
-                                            "CPU time per GiB, ratio to " + other.label,
-                                            Unit.RATIO,
-                                            ratio)));
+    var rounds = new ArrayList<List<Measurement>>();
+    for (int round = 1; round <= ROUNDS; round++) {
+      var bulk = new LinkedHashMap<Candidate, PodTraffic.Bulk>();
+      var packets = new LinkedHashMap<Candidate, Double>();
+      for (var each : candidates.entrySet()) {
+        var path = paths.get(each.getKey());
+        if (path != null) {
+          await(lab, path);
         }
-        ratio(values, "cpuPerMillionPackets", "cpuPerMillionPacketsWireguard")
-                .ifPresent(ratio ->
-                        all.add(
-                                new Measurement(
-                                        "cpuPerPacketRatioToWireguard",
-                                        "CPU time per packet, ratio to wireguard-go",
-                                        Unit.RATIO,
-                                        ratio)));
-        ratio(values, "cpuPerMillionPacketsManyTunnels", "cpuPerMillionPacketsTwoTunnels")
-                .ifPresent(ratio ->
-                        all.add(
-                                new Measurement(
-                                        "cpuPerPacketRatioOfManyTunnels",
-                                        "CPU time per packet, ratio of 2,000 tunnels to 2",
-                                        Unit.RATIO,
-                                        ratio)));
-        double plain = Objects.requireNonNull(packets.get(Candidate.PLAIN));
-        double rules = Objects.requireNonNull(packets.get(Candidate.RULES)) - plain;
+        packets.put(each.getKey(), each.getValue().cpuSecondsPerMillionPackets());
+        if (each.getKey().measuresBulk()) {
+          bulk.put(each.getKey(), each.getValue().bulk(lab.files().resolve("ping.log")));
+        }
+        if (path != null && !path.isEffective(lab)) {
+          throw new LabException("the traffic left " + path + " during the measurement");
+        }
+      }
+      var measurements = measurements(bulk, packets);
+      progress.print(
+          "measurement %d of %d: %s"
+              .formatted(
+                  round,
+                  ROUNDS,
+                  measurements.stream()
+                      .filter(each -> each.unit() == Unit.RATIO)
+                      .map(each -> each.name() + " " + each.text())
+                      .toList()));
+      rounds.add(measurements);
+    }
+    return new MeasurementSeries(GitCheckout.LAB, rounds).medians();
+  }
+
+  /**
+   * Returns the measurements of one round.
+   *
+   * @param packets the CPU seconds for a million small packets
+   */
+  static List<Measurement> measurements(
+      Map<Candidate, PodTraffic.Bulk> bulk, Map<Candidate, Double> packets) {
+    var all = new ArrayList<Measurement>();
+    bulk.forEach((of, result) ->
         all.add(
-                new Measurement(
-                        "rulesCpuPerMillionPackets",
-                        "CPU time of one node's rules per million packets",
-                        Unit.SECONDS,
-                        rules / 2));
+            value("cpuPerGiB", "CPU time per GiB", of, Unit.SECONDS, result.cpuSecondsPerGiB())));
+    packets.forEach((of, seconds) ->
         all.add(
+            value(
+                "cpuPerMillionPackets",
+                "CPU time per million packets",
+                of,
+                Unit.SECONDS,
+                seconds)));
+    bulk.forEach((of, result) ->
+        all.add(
+            value(
+                "bytesPerSecond",
+                "throughput per second",
+                of,
+                Unit.BYTES,
+                result.bytesPerSecond())));
+    bulk.forEach((of, result) ->
+        all.add(
+            value(
+                "loadedRoundTrip",
+                "round trip under load",
+                of,
+                Unit.LATENCY_MILLIS,
+                result.roundTripMillis())));
+    var values = all.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
+    for (var other : List.of(Candidate.WIREGUARD, Candidate.LIBIPSEC, Candidate.NEBULA)) {
+      ratio(values, "cpuPerGiB", "cpuPerGiB" + other.suffix)
+          .ifPresent(ratio ->
+              all.add(
+                  new Measurement(
+                      "cpuPerGiBRatioTo" + other.suffix,
+                      "CPU time per GiB, ratio to " + other.label,
+                      Unit.RATIO,
+                      ratio)));
+    }
+    ratio(values, "cpuPerMillionPackets", "cpuPerMillionPacketsWireguard")
+        .ifPresent(ratio ->
+            all.add(
                 new Measurement(
-                        "rulesCpuRatioToPlain",
-                        "CPU time of the rules, ratio to no tunnel",
-                        Unit.RATIO,
-                        rules / plain));
-        return all;
-    }
+                    "cpuPerPacketRatioToWireguard",
+                    "CPU time per packet, ratio to wireguard-go",
+                    Unit.RATIO,
+                    ratio)));
+    ratio(values, "cpuPerMillionPacketsManyTunnels", "cpuPerMillionPacketsTwoTunnels")
+        .ifPresent(ratio ->
+            all.add(
+                new Measurement(
+                    "cpuPerPacketRatioOfManyTunnels",
+                    "CPU time per packet, ratio of 2,000 tunnels to 2",
+                    Unit.RATIO,
+                    ratio)));
+    double plain = Objects.requireNonNull(packets.get(Candidate.PLAIN));
+    double rules = Objects.requireNonNull(packets.get(Candidate.RULES)) - plain;
+    all.add(
+        new Measurement(
+            "rulesCpuPerMillionPackets",
+            "CPU time of one node's rules per million packets",
+            Unit.SECONDS,
+            rules / 2));
+    all.add(
+        new Measurement(
+            "rulesCpuRatioToPlain",
+            "CPU time of the rules, ratio to no tunnel",
+            Unit.RATIO,
+            rules / plain));
+    return all;
+  }
 
-    private static Measurement value(
-            String name, String label, Candidate of, Unit unit, double value) {
-        return new Measurement(name + of.suffix, label + ": " + of.label, unit, value);
-    }
+  private static Measurement value(
+      String name, String label, Candidate of, Unit unit, double value) {
+    return new Measurement(name + of.suffix, label + ": " + of.label, unit, value);
+  }
 
-    private static OptionalDouble ratio(
-            Map<String, Double> values, String dividend, String divisor) {
-        var above = values.get(dividend);
-        var below = values.get(divisor);
-        return above == null || below == null
-                ? OptionalDouble.empty()
-                : OptionalDouble.of(above / below);
-    }
+  private static OptionalDouble ratio(Map<String, Double> values, String dividend, String divisor) {
+    var above = values.get(dividend);
+    var below = values.get(divisor);
+    return above == null || below == null
+        ? OptionalDouble.empty()
+        : OptionalDouble.of(above / below);
+  }
 
-    /**
-     * Restarts a node with the given value of {@code ipsec.backend}, unless it uses that backend.
-     */
-    private static void selectBackend(GitCheckout build, Lab lab, String node, String esp)
-            throws IOException {
-        var config = lab.files().resolve("nodes", node, "node.conf");
-        var text = Files.readString(config);
-        if (text.contains("backend = auto") && !usesBackend(lab, node, esp)) {
-            lab.process(node).kill();
-            Files.writeString(config, text.replace("backend = auto", "backend = " + esp));
-            build.lab("start", node);
-        }
+  /** Restarts a node with the given value of {@code ipsec.backend}, unless it uses that backend. */
+  private static void selectBackend(GitCheckout build, Lab lab, String node, String esp)
+      throws IOException {
+    var config = lab.files().resolve("nodes", node, "node.conf");
+    var text = Files.readString(config);
+    if (text.contains("backend = auto") && !usesBackend(lab, node, esp)) {
+      lab.process(node).kill();
+      Files.writeString(config, text.replace("backend = auto", "backend = " + esp));
+      build.lab("start", node);
     }
+  }
 
-    private static boolean usesBackend(Lab lab, String node, String esp) {
-        return esp.equals(lab.requireStatus(node).document().get("esp"));
-    }
+  private static boolean usesBackend(Lab lab, String node, String esp) {
+    return esp.equals(lab.requireStatus(node).document().get("esp"));
+  }
 
-    private static void await(Lab lab, LabPath path) {
-        Await.require(
-                TIMEOUT,
-                "the status of the nodes does not show " + path,
-                () -> path.isEffective(lab));
-    }
+  private static void await(Lab lab, LabPath path) {
+    Await.require(
+        TIMEOUT, "the status of the nodes does not show " + path, () -> path.isEffective(lab));
+  }
 
-    /**
-     * Makes a veth send single packets and merge received ones, as a network card does. By default,
-     * it passes a whole batch to its peer as one packet.
-     */
-    private static void splitBatches(Netns netns, String device) {
-        netns.runOrThrow(
-                "ethtool",
-                "-K",
-                device,
-                "tso",
-                "off",
-                "tx-udp-segmentation",
-                "off",
-                "tx-gso-list",
-                "off",
-                "gro",
-                "on");
-    }
+  /**
+   * Makes a veth send single packets and merge received ones, as a network card does. By default,
+   * it passes a whole batch to its peer as one packet.
+   */
+  private static void splitBatches(Netns netns, String device) {
+    netns.runOrThrow(
+        "ethtool",
+        "-K",
+        device,
+        "tso",
+        "off",
+        "tx-udp-segmentation",
+        "off",
+        "tx-gso-list",
+        "off",
+        "gro",
+        "on");
+  }
 }

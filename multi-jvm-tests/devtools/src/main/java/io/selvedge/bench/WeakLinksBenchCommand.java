@@ -9,33 +9,34 @@ import picocli.CommandLine.Option;
 
 /** Implements {@code selvedge bench weak-links}. One round takes about 20 minutes. */
 @Command(
-        name = "weak-links",
-        description =
-                "Measure the traffic of an idle edge, the extra loss and the refused connections on weak links, and the outage when an edge gets a new address.",
-        footer = "  selvedge bench weak-links --against HEAD~1 -o json")
+    name = "weak-links",
+    description =
+        "Measure the traffic of an idle edge, the extra loss and the refused connections on weak"
+            + " links, and the outage when an edge gets a new address.",
+    footer = "  selvedge bench weak-links --against HEAD~1 -o json")
 final class WeakLinksBenchCommand extends AbstractBenchCommand {
-    @Option(
-            names = "--seconds",
-            paramLabel = "N",
-            description = "Duration of each link profile (default: ${DEFAULT-VALUE}).")
-    private int seconds = 60;
+  @Option(
+      names = "--seconds",
+      paramLabel = "N",
+      description = "Duration of each link profile (default: ${DEFAULT-VALUE}).")
+  private int seconds = 60;
 
-    @Option(
-            names = "--times",
-            paramLabel = "N",
-            description = "Number of new addresses at each loss rate (default: ${DEFAULT-VALUE}).")
-    private int times = 10;
+  @Option(
+      names = "--times",
+      paramLabel = "N",
+      description = "Number of new addresses at each loss rate (default: ${DEFAULT-VALUE}).")
+  private int times = 10;
 
-    WeakLinksBenchCommand() {
-        super(1);
-    }
+  WeakLinksBenchCommand() {
+    super(1);
+  }
 
-    @Override
-    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
-        return new WeakLinksBenchmark(
-                current.file("examples/weak-links"),
-                Duration.ofSeconds(Math.max(1, seconds)),
-                Math.clamp(times, 1, 100),
-                progress);
-    }
+  @Override
+  Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+    return new WeakLinksBenchmark(
+        current.file("examples/weak-links"),
+        Duration.ofSeconds(Math.max(1, seconds)),
+        Math.clamp(times, 1, 100),
+        progress);
+  }
 }

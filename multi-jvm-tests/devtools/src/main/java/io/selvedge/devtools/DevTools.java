@@ -21,63 +21,58 @@ import picocli.CommandLine;
  * {@code --lab} option to {@link Selvedge}.
  */
 public final class DevTools implements CliExtension {
-    private static final String LAB_COMMANDS = "demo lab soak";
-    private static final String DEVELOPMENT_COMMANDS =
-            "build check test simulate bench fuzz mutations images package release";
+  private static final String LAB_COMMANDS = "demo lab soak";
+  private static final String DEVELOPMENT_COMMANDS =
+      "build check test simulate bench fuzz mutations images package release";
 
-    private DevTools() {}
+  private DevTools() {}
 
-    public static void main(String[] args) {
-        install();
-        Selvedge.main(args);
-    }
+  public static void main(String[] args) {
+    install();
+    Selvedge.main(args);
+  }
 
-    /** Adds the developer tools to every command line that this JVM creates from now on. */
-    static void install() {
-        Selvedge.extend(new DevTools());
-    }
+  /** Adds the developer tools to every command line that this JVM creates from now on. */
+  static void install() {
+    Selvedge.extend(new DevTools());
+  }
 
-    @Override
-    public LazySubcommands commands() {
-        var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ", -1);
-        return new LazySubcommands(List.of(names), DevTools::create);
-    }
+  @Override
+  public LazySubcommands commands() {
+    var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ", -1);
+    return new LazySubcommands(List.of(names), DevTools::create);
+  }
 
-    @Override
-    public LabSelector labSelector() {
-        return new LabOption();
-    }
+  @Override
+  public LabSelector labSelector() {
+    return new LabOption();
+  }
 
-    @Override
-    public void customizeHelp(CommandLine root) {
-        HelpGroups.install(
-                root,
-                new Group("Local Lab", LAB_COMMANDS),
-                new Group("Development", DEVELOPMENT_COMMANDS));
-        root.getCommandSpec()
-                .usageMessage()
-                .footer(
-                        "  selvedge lab up -f examples/demo",
-                        "  selvedge doctor",
-                        "  selvedge help lab");
-    }
+  @Override
+  public void customizeHelp(CommandLine root) {
+    HelpGroups.install(
+        root, new Group("Local Lab", LAB_COMMANDS), new Group("Development", DEVELOPMENT_COMMANDS));
+    root.getCommandSpec()
+        .usageMessage()
+        .footer("  selvedge lab up -f examples/demo", "  selvedge doctor", "  selvedge help lab");
+  }
 
-    private static Object create(String name) {
-        return switch (name) {
-            case "bench" -> new BenchCommand();
-            case "build" -> new HelpOnlyCommand.BuildCheckout();
-            case "check" -> new HelpOnlyCommand.RunChecks();
-            case "demo" -> new DemoCommand();
-            case "fuzz" -> new HelpOnlyCommand.RunFuzz();
-            case "images" -> new HelpOnlyCommand.BuildImages();
-            case "lab" -> new LabCommand();
-            case "mutations" -> new HelpOnlyCommand.RunMutations();
-            case "package" -> new HelpOnlyCommand.BuildPackage();
-            case "release" -> new HelpOnlyCommand.BuildRelease();
-            case "simulate" -> new SimulateCommand();
-            case "soak" -> new SoakCommand();
-            case "test" -> new HelpOnlyCommand.RunTests();
-            default -> throw LazySubcommands.unknown(name);
-        };
-    }
+  private static Object create(String name) {
+    return switch (name) {
+      case "bench" -> new BenchCommand();
+      case "build" -> new HelpOnlyCommand.BuildCheckout();
+      case "check" -> new HelpOnlyCommand.RunChecks();
+      case "demo" -> new DemoCommand();
+      case "fuzz" -> new HelpOnlyCommand.RunFuzz();
+      case "images" -> new HelpOnlyCommand.BuildImages();
+      case "lab" -> new LabCommand();
+      case "mutations" -> new HelpOnlyCommand.RunMutations();
+      case "package" -> new HelpOnlyCommand.BuildPackage();
+      case "release" -> new HelpOnlyCommand.BuildRelease();
+      case "simulate" -> new SimulateCommand();
+      case "soak" -> new SoakCommand();
+      case "test" -> new HelpOnlyCommand.RunTests();
+      default -> throw LazySubcommands.unknown(name);
+    };
+  }
 }

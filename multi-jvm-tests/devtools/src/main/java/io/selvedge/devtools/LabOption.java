@@ -18,81 +18,79 @@ import picocli.CommandLine.Option;
 
 /** The {@code --lab} option that the product's commands accept in a source checkout. */
 final class LabOption extends LabSelector {
-    @Option(
-            names = "--lab",
-            paramLabel = "NAME",
-            description =
-                    "Use the lab with this name (default: SELVEDGE_LAB, or 'lab' if it is running;"
-                            + " the default applies only if no node is selected or installed).")
-    private @Nullable String name;
+  @Option(
+      names = "--lab",
+      paramLabel = "NAME",
+      description =
+          "Use the lab with this name (default: SELVEDGE_LAB, or 'lab' if it is running;"
+              + " the default applies only if no node is selected or installed).")
+  private @Nullable String name;
 
-    @Override
-    public boolean isGiven() {
-        return name != null;
-    }
+  @Override
+  public boolean isGiven() {
+    return name != null;
+  }
 
-    @Override
-    public Optional<Path> config() {
-        return isSelected() ? Optional.of(LabSession.authorityConfig(lab())) : Optional.empty();
-    }
+  @Override
+  public Optional<Path> config() {
+    return isSelected() ? Optional.of(LabSession.authorityConfig(lab())) : Optional.empty();
+  }
 
-    @Override
-    public Optional<Path> socket(@Nullable String node) {
-        if (!isSelected()) {
-            return Optional.empty();
-        }
-        var own = node == null ? Optional.<Path>empty() : LabSession.socket(lab(), node);
-        return own.isPresent() ? own : Optional.of(LabSession.authoritySocket(lab()));
+  @Override
+  public Optional<Path> socket(@Nullable String node) {
+    if (!isSelected()) {
+      return Optional.empty();
     }
+    var own = node == null ? Optional.<Path>empty() : LabSession.socket(lab(), node);
+    return own.isPresent() ? own : Optional.of(LabSession.authoritySocket(lab()));
+  }
 
-    @Override
-    public void requireAuthorityNetwork() {
-        var authority = LabSession.authorityIfOutside(lab());
-        if (authority.isPresent()) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "this command needs the network of the lab's cloud node: prefix it with 'selvedge lab exec %s --lab %s --'"
-                            .formatted(authority.get(), lab()));
-        }
+  @Override
+  public void requireAuthorityNetwork() {
+    var authority = LabSession.authorityIfOutside(lab());
+    if (authority.isPresent()) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "this command needs the network of the lab's cloud node: prefix it with 'selvedge lab exec %s --lab %s --'"
+              .formatted(authority.get(), lab()));
     }
+  }
 
-    @Override
-    public int forwardConsole(int port, @Nullable Integer localPort) {
-        return LabConsole.forward(lab(), port, localPort);
-    }
+  @Override
+  public int forwardConsole(int port, @Nullable Integer localPort) {
+    return LabConsole.forward(lab(), port, localPort);
+  }
 
-    @Override
-    public boolean isRunning() {
-        return isSelected();
-    }
+  @Override
+  public boolean isRunning() {
+    return isSelected();
+  }
 
-    @Override
-    public Map<String, Path> nodeConfigs() {
-        return LabNodeFiles.configs(lab());
-    }
+  @Override
+  public Map<String, Path> nodeConfigs() {
+    return LabNodeFiles.configs(lab());
+  }
 
-    @Override
-    public List<String> networkPrefix(Path config) {
-        return LabNodeFiles.of(config).map(LabNodeFiles::networkPrefix).orElse(List.of());
-    }
+  @Override
+  public List<String> networkPrefix(Path config) {
+    return LabNodeFiles.of(config).map(LabNodeFiles::networkPrefix).orElse(List.of());
+  }
 
-    @Override
-    public @Nullable Path log(Path config) {
-        return LabNodeFiles.of(config).map(LabNodeFiles::log).orElse(null);
-    }
+  @Override
+  public @Nullable Path log(Path config) {
+    return LabNodeFiles.of(config).map(LabNodeFiles::log).orElse(null);
+  }
 
-    @Override
-    public String usageHint() {
-        return ", or --lab NAME";
-    }
+  @Override
+  public String usageHint() {
+    return ", or --lab NAME";
+  }
 
-    private boolean isSelected() {
-        return isGiven()
-                || !lab().equals(LabSession.DEFAULT)
-                || LabSession.isUp(LabSession.DEFAULT);
-    }
+  private boolean isSelected() {
+    return isGiven() || !lab().equals(LabSession.DEFAULT) || LabSession.isUp(LabSession.DEFAULT);
+  }
 
-    private String lab() {
-        return Objects.requireNonNullElse(name, LabSession.defaultName());
-    }
+  private String lab() {
+    return Objects.requireNonNullElse(name, LabSession.defaultName());
+  }
 }

@@ -27,184 +27,172 @@ import picocli.CommandLine.Option;
 
 /** Implements {@code selvedge soak}. Requires root and gnuplot. */
 @Command(
-        name = "soak",
-        description = {
-            "Run a lab with continual changes and random faults, and plot the result. Requires root.",
-            "The lab has two connectors, and four edges on weak links. Exits with 1 if a packet is sent in clear text or passes against a policy, or if reachable pods do not connect for 30 seconds."
-        },
-        footer = {"  selvedge soak", "  selvedge soak --duration 2h --seed 7"})
+    name = "soak",
+    description = {
+      "Run a lab with continual changes and random faults, and plot the result. Requires root.",
+      "The lab has two connectors, and four edges on weak links. Exits with 1 if a packet is sent"
+          + " in clear text or passes against a policy, or if reachable pods do not connect for 30"
+          + " seconds."
+    },
+    footer = {"  selvedge soak", "  selvedge soak --duration 2h --seed 7"})
 public final class SoakCommand implements Callable<Integer> {
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-    private static final long SAMPLE_SECONDS = 20;
-    private static final int MAX_DIAGNOSTICS = 20;
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+  private static final long SAMPLE_SECONDS = 20;
+  private static final int MAX_DIAGNOSTICS = 20;
 
-    @Option(
-            names = "--duration",
-            paramLabel = "TIME",
-            converter = DurationArgument.TimeoutConverter.class,
-            description =
-                    "Length of the run, which is rounded up to rounds of 4 minutes (default: 20m).")
-    Duration duration = Duration.ofMinutes(20);
+  @Option(
+      names = "--duration",
+      paramLabel = "TIME",
+      converter = DurationArgument.TimeoutConverter.class,
+      description = "Length of the run, which is rounded up to rounds of 4 minutes (default: 20m).")
+  Duration duration = Duration.ofMinutes(20);
 
-    @Option(
-            names = "--seed",
-            paramLabel = "N",
-            description = "Seed of the changes and faults (default: random).")
-    long seed = new SplittableRandom().nextLong(1_000_000);
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Seed of the changes and faults (default: random).")
+  long seed = new SplittableRandom().nextLong(1_000_000);
 
-    @Option(
-            names = "--output-dir",
-            paramLabel = "DIR",
-            description =
-                    "Directory for report.html, the samples and the event log (default: target/soak).")
-    Path output = Path.of("target/soak");
+  @Option(
+      names = "--output-dir",
+      paramLabel = "DIR",
+      description =
+          "Directory for report.html, the samples and the event log (default: target/soak).")
+  Path output = Path.of("target/soak");
 
-    @Option(
-            names = "--lab",
-            paramLabel = "NAME",
-            description =
-                    "Name of the lab, for commands such as 'selvedge doctor --lab NAME' (default: soak).")
-    String name = "soak";
+  @Option(
+      names = "--lab",
+      paramLabel = "NAME",
+      description =
+          "Name of the lab, for commands such as 'selvedge doctor --lab NAME' (default: soak).")
+  String name = "soak";
 
-    private final ProgressPrinter progress = new ProgressPrinter(System.out);
-    private int diagnosedViolations;
-    private int savedDiagnostics;
+  private final ProgressPrinter progress = new ProgressPrinter(System.out);
+  private int diagnosedViolations;
+  private int savedDiagnostics;
 
-    @Override
-    public Integer call() throws IOException {
-        Files.createDirectories(output);
-        for (var stale : List.of("report.html", "plots.svg")) {
-            Files.deleteIfExists(output.resolve(stale));
-        }
-        ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
-        var session = LabSession.of(name, progress);
-        try (var _ = new InterruptGuard()) {
-            var lab =
-                    session.up(
-                            DemoCommand.example("examples/soak"),
-                            (_, _) -> List.of(),
-                            START_TIMEOUT);
-            var diagnostics = new FailureDiagnostics(progress);
-            try {
-                if (!lab.awaitHealthy(START_TIMEOUT)) {
-                    diagnostics.recordFailure(lab, 0);
-                    throw new LabException(
-                            "the lab did not become healthy: " + lab.unhealthyNodes());
-                }
-                var report = run(lab, diagnostics);
-                InterruptGuard.runCleanup(() -> write(report));
-                return (report.violations().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
-            } finally {
-                try {
-                    InterruptGuard.runCleanup(() -> diagnostics.close(lab));
-                } finally {
-                    session.down();
-                }
-            }
-        }
+  @Override
+  public Integer call() throws IOException {
+    Files.createDirectories(output);
+    for (var stale : List.of("report.html", "plots.svg")) {
+      Files.deleteIfExists(output.resolve(stale));
     }
-
-    private void write(SoakReport report) {
-        try {
-            report.summary().forEach(progress::print);
-            progress.print("wrote " + report.write(output));
-        } catch (IOException e) {
-            throw new LabException("failed to write the report in " + output + ": " + e, e);
-        }
-    }
-
-    private SoakReport run(Lab lab, FailureDiagnostics diagnostics) throws IOException {
-        var log = new SoakLog(output, progress);
-        var nodes =
-                lab.topology().nodes().stream()
-                        .map(node ->
-                                new SoakModel.Node(
-                                        node.name(),
-                                        node.site(),
-                                        !lab.fabric().member(node.name()).isEdge()))
-                        .toList();
-        var model = new SoakModel(nodes, log::now);
-        try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
-            var sampler = new SoakSampler(lab, log, prober);
-            var timer = Executors.newSingleThreadScheduledExecutor();
-            Runnable diagnose = () -> diagnose(lab, log, diagnostics);
-            var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
-            var _ = timer.scheduleWithFixedDelay(diagnose, 1, 1, TimeUnit.SECONDS);
-            try {
-                play(lab, new SoakLab(lab, model, prober, log), log);
-            } catch (RuntimeException e) {
-                log.violation("the soak ended early: " + e.getMessage());
-            } finally {
-                InterruptGuard.runCleanup(timer::close);
-            }
-            InterruptGuard.runCleanup(sampler::sample);
-            var probes = sampler.totals();
-            for (var kind :
-                    List.of(
-                            SoakProber.Kind.REACHABLE,
-                            SoakProber.Kind.DENIED,
-                            SoakProber.Kind.DNS)) {
-                if (!probes.containsKey(kind)) {
-                    log.violation("no probe of the kind %s was sent".formatted(kind));
-                }
-            }
-            InterruptGuard.runCleanup(diagnose);
-            return new SoakReport(
-                    seed,
-                    log.now(),
-                    probes,
-                    sampler.clearTextPackets(),
-                    log.violations(),
-                    log.events(),
-                    log.samples());
-        }
-    }
-
-    /** Saves the state of the nodes if there are new violations. */
-    private synchronized void diagnose(Lab lab, SoakLog log, FailureDiagnostics diagnostics) {
-        int violations = log.violations().size();
-        if (violations > diagnosedViolations && savedDiagnostics++ < MAX_DIAGNOSTICS) {
-            diagnosedViolations = violations;
-            try {
-                diagnostics.recordFailure(lab.reload(), violations);
-            } catch (RuntimeException e) {
-                progress.print("failed to save the diagnostics: " + e);
-            }
-        }
-    }
-
-    private void play(Lab lab, SoakLab soak, SoakLog log) {
-        long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
-        progress.print(
-                "running %d round%s with seed %d; the events are in %s"
-                        .formatted(
-                                rounds,
-                                rounds == 1 ? "" : "s",
-                                seed,
-                                output.resolve("events.log")));
-        soak.populate();
-        Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
-        for (int round = 0; round < rounds; round++) {
-            if (round > 0 && round >= rounds / 8) {
-                soak.spareTwoNodes();
-            }
-            long start = log.now();
-            boolean recovered = false;
-            for (var step : SoakSchedule.round(seed, round)) {
-                Await.sleep(Duration.ofMillis(start + step.at() - log.now()));
-                if (!recovered && step.at() >= SoakSchedule.FAULT_MILLIS) {
-                    soak.recover();
-                    recovered = true;
-                }
-                soak.apply(step.event());
-            }
-            Await.sleep(Duration.ofMillis(start + SoakSchedule.ROUND_MILLIS - log.now()));
-            progress.print(
-                    "round %d of %d: %d violations so far"
-                            .formatted(round + 1, rounds, log.violations().size()));
-        }
+    ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
+    var session = LabSession.of(name, progress);
+    try (var _ = new InterruptGuard()) {
+      var lab =
+          session.up(DemoCommand.example("examples/soak"), (_, _) -> List.of(), START_TIMEOUT);
+      var diagnostics = new FailureDiagnostics(progress);
+      try {
         if (!lab.awaitHealthy(START_TIMEOUT)) {
-            log.violation("the nodes did not become healthy at the end: " + lab.unhealthyNodes());
+          diagnostics.recordFailure(lab, 0);
+          throw new LabException("the lab did not become healthy: " + lab.unhealthyNodes());
         }
+        var report = run(lab, diagnostics);
+        InterruptGuard.runCleanup(() -> write(report));
+        return (report.violations().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
+      } finally {
+        try {
+          InterruptGuard.runCleanup(() -> diagnostics.close(lab));
+        } finally {
+          session.down();
+        }
+      }
     }
+  }
+
+  private void write(SoakReport report) {
+    try {
+      report.summary().forEach(progress::print);
+      progress.print("wrote " + report.write(output));
+    } catch (IOException e) {
+      throw new LabException("failed to write the report in " + output + ": " + e, e);
+    }
+  }
+
+  private SoakReport run(Lab lab, FailureDiagnostics diagnostics) throws IOException {
+    var log = new SoakLog(output, progress);
+    var nodes =
+        lab.topology().nodes().stream()
+            .map(node ->
+                new SoakModel.Node(
+                    node.name(), node.site(), !lab.fabric().member(node.name()).isEdge()))
+            .toList();
+    var model = new SoakModel(nodes, log::now);
+    try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
+      var sampler = new SoakSampler(lab, log, prober);
+      var timer = Executors.newSingleThreadScheduledExecutor();
+      Runnable diagnose = () -> diagnose(lab, log, diagnostics);
+      var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
+      var _ = timer.scheduleWithFixedDelay(diagnose, 1, 1, TimeUnit.SECONDS);
+      try {
+        play(lab, new SoakLab(lab, model, prober, log), log);
+      } catch (RuntimeException e) {
+        log.violation("the soak ended early: " + e.getMessage());
+      } finally {
+        InterruptGuard.runCleanup(timer::close);
+      }
+      InterruptGuard.runCleanup(sampler::sample);
+      var probes = sampler.totals();
+      for (var kind :
+          List.of(SoakProber.Kind.REACHABLE, SoakProber.Kind.DENIED, SoakProber.Kind.DNS)) {
+        if (!probes.containsKey(kind)) {
+          log.violation("no probe of the kind %s was sent".formatted(kind));
+        }
+      }
+      InterruptGuard.runCleanup(diagnose);
+      return new SoakReport(
+          seed,
+          log.now(),
+          probes,
+          sampler.clearTextPackets(),
+          log.violations(),
+          log.events(),
+          log.samples());
+    }
+  }
+
+  /** Saves the state of the nodes if there are new violations. */
+  private synchronized void diagnose(Lab lab, SoakLog log, FailureDiagnostics diagnostics) {
+    int violations = log.violations().size();
+    if (violations > diagnosedViolations && savedDiagnostics++ < MAX_DIAGNOSTICS) {
+      diagnosedViolations = violations;
+      try {
+        diagnostics.recordFailure(lab.reload(), violations);
+      } catch (RuntimeException e) {
+        progress.print("failed to save the diagnostics: " + e);
+      }
+    }
+  }
+
+  private void play(Lab lab, SoakLab soak, SoakLog log) {
+    long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
+    progress.print(
+        "running %d round%s with seed %d; the events are in %s"
+            .formatted(rounds, rounds == 1 ? "" : "s", seed, output.resolve("events.log")));
+    soak.populate();
+    Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
+    for (int round = 0; round < rounds; round++) {
+      if (round > 0 && round >= rounds / 8) {
+        soak.spareTwoNodes();
+      }
+      long start = log.now();
+      boolean recovered = false;
+      for (var step : SoakSchedule.round(seed, round)) {
+        Await.sleep(Duration.ofMillis(start + step.at() - log.now()));
+        if (!recovered && step.at() >= SoakSchedule.FAULT_MILLIS) {
+          soak.recover();
+          recovered = true;
+        }
+        soak.apply(step.event());
+      }
+      Await.sleep(Duration.ofMillis(start + SoakSchedule.ROUND_MILLIS - log.now()));
+      progress.print(
+          "round %d of %d: %d violations so far"
+              .formatted(round + 1, rounds, log.violations().size()));
+    }
+    if (!lab.awaitHealthy(START_TIMEOUT)) {
+      log.violation("the nodes did not become healthy at the end: " + lab.unhealthyNodes());
+    }
+  }
 }

@@ -20,86 +20,86 @@ import java.util.TreeMap;
  * events.log} and {@code samples.tsv}, which can be read during the run. Thread-safe.
  */
 final class SoakLog {
-    private static final int MAX_PRINTED_VIOLATIONS = 100;
+  private static final int MAX_PRINTED_VIOLATIONS = 100;
 
-    /**
-     * A measurement.
-     *
-     * @param at the milliseconds since the start of the soak
-     * @param process the ID of the measured process, or 0
-     */
-    record Sample(long at, SoakMetric metric, String series, long process, double value) {}
+  /**
+   * A measurement.
+   *
+   * @param at the milliseconds since the start of the soak
+   * @param process the ID of the measured process, or 0
+   */
+  record Sample(long at, SoakMetric metric, String series, long process, double value) {}
 
-    private final Path directory;
-    private final ProgressPrinter progress;
-    private final long start = System.nanoTime();
-    private final List<Sample> samples = new ArrayList<>();
-    private final List<String> violations = new ArrayList<>();
-    private final SortedMap<String, Integer> events = new TreeMap<>();
+  private final Path directory;
+  private final ProgressPrinter progress;
+  private final long start = System.nanoTime();
+  private final List<Sample> samples = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
+  private final SortedMap<String, Integer> events = new TreeMap<>();
 
-    SoakLog(Path directory, ProgressPrinter progress) throws IOException {
-        this.directory = directory;
-        this.progress = progress;
-        Files.writeString(directory.resolve("events.log"), "");
-        Files.writeString(
-                directory.resolve("samples.tsv"), "seconds\tmetric\tseries\tprocess\tvalue\n");
+  SoakLog(Path directory, ProgressPrinter progress) throws IOException {
+    this.directory = directory;
+    this.progress = progress;
+    Files.writeString(directory.resolve("events.log"), "");
+    Files.writeString(
+        directory.resolve("samples.tsv"), "seconds\tmetric\tseries\tprocess\tvalue\n");
+  }
+
+  /** Returns the milliseconds since the start of the soak. */
+  long now() {
+    return (System.nanoTime() - start) / 1_000_000;
+  }
+
+  /** Logs and counts a change or a fault. */
+  synchronized void event(String kind, Object subject) {
+    events.merge(kind, 1, Integer::sum);
+    detail(kind + ": " + subject);
+  }
+
+  synchronized void detail(String text) {
+    append("events.log", "%s %s\n".formatted(Instant.now(), text));
+  }
+
+  synchronized void violation(String text) {
+    violations.add("minute %.1f: %s".formatted(now() / 60_000.0, text));
+    detail("VIOLATION: " + text);
+    if (violations.size() <= MAX_PRINTED_VIOLATIONS) {
+      progress.print("VIOLATION: " + text);
     }
+  }
 
-    /** Returns the milliseconds since the start of the soak. */
-    long now() {
-        return (System.nanoTime() - start) / 1_000_000;
-    }
+  synchronized void add(Sample sample) {
+    samples.add(sample);
+    append(
+        "samples.tsv",
+        String.format(
+            Locale.ROOT,
+            "%d\t%s\t%s\t%d\t%.2f\n",
+            sample.at() / 1_000,
+            sample.metric(),
+            sample.series(),
+            sample.process(),
+            sample.value()));
+  }
 
-    /** Logs and counts a change or a fault. */
-    synchronized void event(String kind, Object subject) {
-        events.merge(kind, 1, Integer::sum);
-        detail(kind + ": " + subject);
-    }
+  synchronized List<Sample> samples() {
+    return List.copyOf(samples);
+  }
 
-    synchronized void detail(String text) {
-        append("events.log", "%s %s\n".formatted(Instant.now(), text));
-    }
+  synchronized List<String> violations() {
+    return List.copyOf(violations);
+  }
 
-    synchronized void violation(String text) {
-        violations.add("minute %.1f: %s".formatted(now() / 60_000.0, text));
-        detail("VIOLATION: " + text);
-        if (violations.size() <= MAX_PRINTED_VIOLATIONS) {
-            progress.print("VIOLATION: " + text);
-        }
-    }
+  /** Returns the number of events of each kind. */
+  synchronized SortedMap<String, Integer> events() {
+    return new TreeMap<>(events);
+  }
 
-    synchronized void add(Sample sample) {
-        samples.add(sample);
-        append(
-                "samples.tsv",
-                String.format(
-                        Locale.ROOT,
-                        "%d\t%s\t%s\t%d\t%.2f\n",
-                        sample.at() / 1_000,
-                        sample.metric(),
-                        sample.series(),
-                        sample.process(),
-                        sample.value()));
+  private void append(String file, String line) {
+    try {
+      Files.writeString(directory.resolve(file), line, StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-
-    synchronized List<Sample> samples() {
-        return List.copyOf(samples);
-    }
-
-    synchronized List<String> violations() {
-        return List.copyOf(violations);
-    }
-
-    /** Returns the number of events of each kind. */
-    synchronized SortedMap<String, Integer> events() {
-        return new TreeMap<>(events);
-    }
-
-    private void append(String file, String line) {
-        try {
-            Files.writeString(directory.resolve(file), line, StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
+  }
 }

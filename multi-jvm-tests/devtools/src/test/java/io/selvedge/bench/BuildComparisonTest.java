@@ -15,85 +15,79 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
 class BuildComparisonTest {
-    private static final MeasurementSeries BASELINE = series("e24c6b9", 200, 100, 900);
-    private static final MeasurementSeries CURRENT = series("0123456", 80, 70, 50);
+  private static final MeasurementSeries BASELINE = series("e24c6b9", 200, 100, 900);
+  private static final MeasurementSeries CURRENT = series("0123456", 80, 70, 50);
 
-    @Test
-    void computesRatiosFromMedians() {
-        var document = new BuildComparison(CURRENT, BASELINE).document();
-        assertThat(document.get("ratios")).isEqualTo(Map.of("rss", 0.35, "cpu", 0.35));
-        assertThat(document.get("baseline"))
-                .asInstanceOf(InstanceOfAssertFactories.MAP)
-                .containsEntry("build", "e24c6b9")
-                .containsEntry("rss", 200L << 20)
-                .containsEntry("cpu", 200.0);
+  @Test
+  void computesRatiosFromMedians() {
+    var document = new BuildComparison(CURRENT, BASELINE).document();
+    assertThat(document.get("ratios")).isEqualTo(Map.of("rss", 0.35, "cpu", 0.35));
+    assertThat(document.get("baseline"))
+        .asInstanceOf(InstanceOfAssertFactories.MAP)
+        .containsEntry("build", "e24c6b9")
+        .containsEntry("rss", 200L << 20)
+        .containsEntry("cpu", 200.0);
+  }
+
+  @Test
+  void formatsComparisonAsTable() {
+    assertThat(new BuildComparison(CURRENT, BASELINE).table())
+        .isEqualTo(
+            """
+                    e24c6b9     0123456    RATIO
+            memory  200.0 MiB   70.0 MiB   0.35
+            time    200.0 ms/s  70.0 ms/s  0.35
+            """);
+  }
+
+  @Test
+  void jsonOutputMatchesSchema() {
+    for (var compared :
+        List.of(new BuildComparison(CURRENT, BASELINE), new BuildComparison(CURRENT, null))) {
+      assertThat(JsonSchemas.violations("bench.schema.json", Json.pretty(compared.document())))
+          .isEmpty();
     }
+  }
 
-    @Test
-    void formatsComparisonAsTable() {
-        assertThat(new BuildComparison(CURRENT, BASELINE).table())
-                .isEqualTo(
-                        """
-                                e24c6b9     0123456    RATIO
-                        memory  200.0 MiB   70.0 MiB   0.35
-                        time    200.0 ms/s  70.0 ms/s  0.35
-                        """);
-    }
+  @Test
+  void reportsLargestSampleAsP99OfFewSamples() {
+    var hundred = IntStream.rangeClosed(1, 100).mapToObj(i -> 101.0 - i).toList();
+    assertThat(Measurement.percentile(hundred, 99)).isEqualTo(99);
+    assertThat(Measurement.percentile(hundred, 50)).isEqualTo(50);
+    assertThat(Measurement.percentile(List.of(3.0, 1.0, 2.0), 99)).isEqualTo(3);
+  }
 
-    @Test
-    void jsonOutputMatchesSchema() {
-        for (var compared :
+  @Test
+  void omitsRatioToZero() {
+    var compared = new BuildComparison(CURRENT, series("e24c6b9", 0));
+    assertThat(compared.document().get("ratios")).isEqualTo(Map.of());
+    assertThat(compared.table().lines().skip(1)).hasSize(2).allMatch(row -> row.endsWith(" -"));
+  }
+
+  @Test
+  void omitsRatioOfQuantityThatBaselineLacks() {
+    var cpu = new Measurement("cpu", "time", Unit.MILLISECONDS, 140);
+    var compared =
+        new BuildComparison(CURRENT, new MeasurementSeries("e24c6b9", List.of(List.of(cpu))));
+    assertThat(compared.document().get("ratios")).isEqualTo(Map.of("cpu", 0.5));
+    assertThat(compared.table()).containsPattern("memory +- +70.0 MiB +-");
+  }
+
+  @Test
+  void omitsRatiosWithoutBaseline() {
+    var alone = new BuildComparison(CURRENT, null);
+    assertThat(alone.document()).containsOnlyKeys("current");
+    assertThat(alone.table()).doesNotContain("RATIO").contains("70.0 MiB");
+  }
+
+  private static MeasurementSeries series(String build, double... values) {
+    return new MeasurementSeries(
+        build,
+        DoubleStream.of(values)
+            .mapToObj(value ->
                 List.of(
-                        new BuildComparison(CURRENT, BASELINE),
-                        new BuildComparison(CURRENT, null))) {
-            assertThat(
-                            JsonSchemas.violations(
-                                    "bench.schema.json", Json.pretty(compared.document())))
-                    .isEmpty();
-        }
-    }
-
-    @Test
-    void reportsLargestSampleAsP99OfFewSamples() {
-        var hundred = IntStream.rangeClosed(1, 100).mapToObj(i -> 101.0 - i).toList();
-        assertThat(Measurement.percentile(hundred, 99)).isEqualTo(99);
-        assertThat(Measurement.percentile(hundred, 50)).isEqualTo(50);
-        assertThat(Measurement.percentile(List.of(3.0, 1.0, 2.0), 99)).isEqualTo(3);
-    }
-
-    @Test
-    void omitsRatioToZero() {
-        var compared = new BuildComparison(CURRENT, series("e24c6b9", 0));
-        assertThat(compared.document().get("ratios")).isEqualTo(Map.of());
-        assertThat(compared.table().lines().skip(1)).hasSize(2).allMatch(row -> row.endsWith(" -"));
-    }
-
-    @Test
-    void omitsRatioOfQuantityThatBaselineLacks() {
-        var cpu = new Measurement("cpu", "time", Unit.MILLISECONDS, 140);
-        var compared =
-                new BuildComparison(
-                        CURRENT, new MeasurementSeries("e24c6b9", List.of(List.of(cpu))));
-        assertThat(compared.document().get("ratios")).isEqualTo(Map.of("cpu", 0.5));
-        assertThat(compared.table()).containsPattern("memory +- +70.0 MiB +-");
-    }
-
-    @Test
-    void omitsRatiosWithoutBaseline() {
-        var alone = new BuildComparison(CURRENT, null);
-        assertThat(alone.document()).containsOnlyKeys("current");
-        assertThat(alone.table()).doesNotContain("RATIO").contains("70.0 MiB");
-    }
-
-    private static MeasurementSeries series(String build, double... values) {
-        return new MeasurementSeries(
-                build,
-                DoubleStream.of(values)
-                        .mapToObj(value ->
-                                List.of(
-                                        new Measurement(
-                                                "rss", "memory", Unit.BYTES, value * (1 << 20)),
-                                        new Measurement("cpu", "time", Unit.MILLISECONDS, value)))
-                        .toList());
-    }
+                    new Measurement("rss", "memory", Unit.BYTES, value * (1 << 20)),
+                    new Measurement("cpu", "time", Unit.MILLISECONDS, value)))
+            .toList());
+  }
 }

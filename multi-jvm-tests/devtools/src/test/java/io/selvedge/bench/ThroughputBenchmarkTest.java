@@ -13,58 +13,54 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ThroughputBenchmarkTest {
-    private final Map<Candidate, Bulk> bulk =
-            new EnumMap<>(
-                    Map.of(
-                            Candidate.SELVEDGE,
-                            new Bulk(6, 1, 1),
-                            Candidate.WIREGUARD,
-                            new Bulk(12, 1, 1)));
-    private final Map<Candidate, Double> packets =
-            new EnumMap<>(
-                    Map.of(
-                            Candidate.SELVEDGE,
-                            10.0,
-                            Candidate.WIREGUARD,
-                            40.0,
-                            Candidate.PLAIN,
-                            5.0,
-                            Candidate.RULES,
-                            14.0));
+  private final Map<Candidate, Bulk> bulk =
+      new EnumMap<>(
+          Map.of(Candidate.SELVEDGE, new Bulk(6, 1, 1), Candidate.WIREGUARD, new Bulk(12, 1, 1)));
+  private final Map<Candidate, Double> packets =
+      new EnumMap<>(
+          Map.of(
+              Candidate.SELVEDGE,
+              10.0,
+              Candidate.WIREGUARD,
+              40.0,
+              Candidate.PLAIN,
+              5.0,
+              Candidate.RULES,
+              14.0));
 
-    @Test
-    void dividesCostOfSelvedgeByCostOfOtherCandidates() {
-        bulk.put(Candidate.LIBIPSEC, new Bulk(60, 1, 1));
-        packets.putAll(Map.of(Candidate.TWO_TUNNELS, 10.0, Candidate.MANY_TUNNELS, 11.0));
-        assertThat(values())
-                .containsEntry("cpuPerGiBRatioToWireguard", 0.5)
-                .containsEntry("cpuPerGiBRatioToLibipsec", 0.1)
-                .containsEntry("cpuPerPacketRatioToWireguard", 0.25)
-                .containsEntry("cpuPerPacketRatioOfManyTunnels", 1.1)
-                .containsEntry("rulesCpuPerMillionPackets", 4.5);
-    }
+  @Test
+  void dividesCostOfSelvedgeByCostOfOtherCandidates() {
+    bulk.put(Candidate.LIBIPSEC, new Bulk(60, 1, 1));
+    packets.putAll(Map.of(Candidate.TWO_TUNNELS, 10.0, Candidate.MANY_TUNNELS, 11.0));
+    assertThat(values())
+        .containsEntry("cpuPerGiBRatioToWireguard", 0.5)
+        .containsEntry("cpuPerGiBRatioToLibipsec", 0.1)
+        .containsEntry("cpuPerPacketRatioToWireguard", 0.25)
+        .containsEntry("cpuPerPacketRatioOfManyTunnels", 1.1)
+        .containsEntry("rulesCpuPerMillionPackets", 4.5);
+  }
 
-    @Test
-    void omitsRatiosOfMissingCandidates() {
-        assertThat(values())
-                .doesNotContainKeys("cpuPerGiBRatioToLibipsec", "cpuPerPacketRatioOfManyTunnels");
-    }
+  @Test
+  void omitsRatiosOfMissingCandidates() {
+    assertThat(values())
+        .doesNotContainKeys("cpuPerGiBRatioToLibipsec", "cpuPerPacketRatioOfManyTunnels");
+  }
 
-    @Test
-    void readsMedianRoundTripFromPingOutput() {
-        var output =
-                """
-                PING 10.244.2.2 (10.244.2.2) 56(84) bytes of data.
-                64 bytes from 10.244.2.2: icmp_seq=1 ttl=62 time=0.412 ms
-                64 bytes from 10.244.2.2: icmp_seq=2 ttl=62 time=131 ms
-                64 bytes from 10.244.2.2: icmp_seq=4 ttl=62 time=7.80 ms
-                """;
-        assertThat(PodTraffic.medianRoundTrip(output)).isEqualTo(7.8);
-        assertThatThrownBy(() -> PodTraffic.medianRoundTrip("")).hasMessageContaining("no ping");
-    }
+  @Test
+  void readsMedianRoundTripFromPingOutput() {
+    var output =
+        """
+        PING 10.244.2.2 (10.244.2.2) 56(84) bytes of data.
+        64 bytes from 10.244.2.2: icmp_seq=1 ttl=62 time=0.412 ms
+        64 bytes from 10.244.2.2: icmp_seq=2 ttl=62 time=131 ms
+        64 bytes from 10.244.2.2: icmp_seq=4 ttl=62 time=7.80 ms
+        """;
+    assertThat(PodTraffic.medianRoundTrip(output)).isEqualTo(7.8);
+    assertThatThrownBy(() -> PodTraffic.medianRoundTrip("")).hasMessageContaining("no ping");
+  }
 
-    private Map<String, Double> values() {
-        return ThroughputBenchmark.measurements(bulk, packets).stream()
-                .collect(Collectors.toMap(Measurement::name, Measurement::value));
-    }
+  private Map<String, Double> values() {
+    return ThroughputBenchmark.measurements(bulk, packets).stream()
+        .collect(Collectors.toMap(Measurement::name, Measurement::value));
+  }
 }

@@ -20,51 +20,47 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the generated completion script in a real bash. */
 class CompletionCommandTest {
-    static {
-        DevTools.install();
-    }
+  static {
+    DevTools.install();
+  }
 
-    /** A script that calls the completion function as bash does when the user presses Tab. */
-    private static final String COMPLETE_SCRIPT =
-            """
-            source "$0"
-            compopt() { :; } # bash allows compopt only during interactive completion
-            COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*" COMP_POINT=${#COMP_LINE}
-            [[ $(complete -p selvedge) =~ -F\\ ([^ ]+) ]] && "${BASH_REMATCH[1]}"
-            printf '%s\\n' "${COMPREPLY[@]}"
-            """;
+  /** A script that calls the completion function as bash does when the user presses Tab. */
+  private static final String COMPLETE_SCRIPT =
+      """
+      source "$0"
+      compopt() { :; } # bash allows compopt only during interactive completion
+      COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*" COMP_POINT=${#COMP_LINE}
+      [[ $(complete -p selvedge) =~ -F\\ ([^ ]+) ]] && "${BASH_REMATCH[1]}"
+      printf '%s\\n' "${COMPREPLY[@]}"
+      """;
 
-    @TempDir private static Path directory;
+  @TempDir private static Path directory;
 
-    @BeforeAll
-    static void writeTheScript() throws IOException {
-        var script = new StringWriter();
-        var line = Selvedge.commandLine().setOut(new PrintWriter(script));
-        assertThat(line.execute("completion", "bash")).isZero();
-        Files.writeString(directory.resolve("script"), script.toString());
-    }
+  @BeforeAll
+  static void writeTheScript() throws IOException {
+    var script = new StringWriter();
+    var line = Selvedge.commandLine().setOut(new PrintWriter(script));
+    assertThat(line.execute("completion", "bash")).isZero();
+    Files.writeString(directory.resolve("script"), script.toString());
+  }
 
-    @ParameterizedTest
-    @CsvSource({
-        "selvedge stat, status",
-        "selvedge lab cu, cut",
-        "selvedge get enrollments --kube, --kubeconfig",
-        "selvedge lab add edge5 --comm, --community",
-        "selvedge history --foll, --follow",
-        "selvedge status -o ya, yaml",
-        "selvedge enroll node --auth, --authority"
-    })
-    void completesPartialArgument(String typed, String completed) throws IOException {
-        var command =
-                new ArrayList<>(
-                        List.of(
-                                "bash",
-                                "-c",
-                                COMPLETE_SCRIPT,
-                                directory.resolve("script").toString()));
-        command.addAll(List.of(typed.split(" ")));
-        var bash = new ProcessBuilder(command).redirectErrorStream(true).start();
-        var output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(output.lines().map(String::strip)).containsExactly(completed);
-    }
+  @ParameterizedTest
+  @CsvSource({
+    "selvedge stat, status",
+    "selvedge lab cu, cut",
+    "selvedge get enrollments --kube, --kubeconfig",
+    "selvedge lab add edge5 --comm, --community",
+    "selvedge history --foll, --follow",
+    "selvedge status -o ya, yaml",
+    "selvedge enroll node --auth, --authority"
+  })
+  void completesPartialArgument(String typed, String completed) throws IOException {
+    var command =
+        new ArrayList<>(
+            List.of("bash", "-c", COMPLETE_SCRIPT, directory.resolve("script").toString()));
+    command.addAll(List.of(typed.split(" ")));
+    var bash = new ProcessBuilder(command).redirectErrorStream(true).start();
+    var output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(output.lines().map(String::strip)).containsExactly(completed);
+  }
 }

@@ -15,33 +15,29 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that every command has a man page. */
 class ManualCommandTest {
-    static {
-        DevTools.install();
-    }
+  static {
+    DevTools.install();
+  }
 
-    @Test
-    void generatesManPagesWithOptionsAndExamples(@TempDir Path directory) throws IOException {
-        assertThat(
-                        Selvedge.commandLine()
-                                .setOut(new PrintWriter(new StringWriter()))
-                                .execute("man", "--to", directory.toString()))
-                .isZero();
-        assertThat(directory.resolve("selvedge.1"))
-                .content()
-                .contains("selvedge\\-migrate(1)", ".SH EXIT STATUS");
-        assertThat(directory.resolve("selvedge-node-uninstall.1"))
-                .content()
-                .contains(
-                        "\\-\\-purge",
-                        "default: /etc/selvedge/node.conf",
-                        "systemctl stop selvedge");
-        try (var pages = Files.list(directory)) {
-            assertThat(pages)
-                    .hasSizeGreaterThan(60)
-                    .allSatisfy(page ->
-                            assertThat(Files.readAllLines(page))
-                                    .allMatch(line ->
-                                            line.matches("\\.(TH|SH|TP|nf|fi).*|[\\\\s].*")));
-        }
+  @Test
+  void generatesManPagesWithOptionsAndExamples(@TempDir Path directory) throws IOException {
+    assertThat(
+            Selvedge.commandLine()
+                .setOut(new PrintWriter(new StringWriter()))
+                .execute("man", "--to", directory.toString()))
+        .isZero();
+    assertThat(directory.resolve("selvedge.1"))
+        .content()
+        .contains("selvedge\\-migrate(1)", ".SH EXIT STATUS");
+    assertThat(directory.resolve("selvedge-node-uninstall.1"))
+        .content()
+        .contains("\\-\\-purge", "default: /etc/selvedge/node.conf", "systemctl stop selvedge");
+    try (var pages = Files.list(directory)) {
+      assertThat(pages)
+          .hasSizeGreaterThan(60)
+          .allSatisfy(page ->
+              assertThat(Files.readAllLines(page))
+                  .allMatch(line -> line.matches("\\.(TH|SH|TP|nf|fi).*|[\\\\s].*")));
     }
+  }
 }

@@ -22,99 +22,99 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetricsPage {
 
-    private MetricsPage() {}
+  private MetricsPage() {}
 
-    static String render() throws IOException {
-        return """
-        # Metrics
+  static String render() throws IOException {
+    return """
+    # Metrics
 
-        Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
-        The same port serves `/healthz`, which fails if a component hangs, and `/readyz`, which fails if the node itself is not [healthy](../concepts/health.md).
+    Each node serves these metrics at `/metrics`, with the labels in braces. [Monitor a fabric](../how-to/monitor.md) explains how to collect them.
+    The same port serves `/healthz`, which fails if a component hangs, and `/readyz`, which fails if the node itself is not [healthy](../concepts/health.md).
 
-        ## Gauges
+    ## Gauges
 
-        %s
-        ## Counters
+    %s
+    ## Counters
 
-        %s
-        ## Histograms
+    %s
+    ## Histograms
 
-        %s
-        ## Label values
+    %s
+    ## Label values
 
-        * `health` is one of %s.
-        * The `state` of a tunnel is one of %s.
-        * The `path` of a tunnel is one of %s.
+    * `health` is one of %s.
+    * The `state` of a tunnel is one of %s.
+    * The `path` of a tunnel is one of %s.
 
-        ### Firewall drop reasons
+    ### Firewall drop reasons
 
-        %s
-        ### Network policy drop reasons
+    %s
+    ### Network policy drop reasons
 
-        %s
-        ### Gossip rejection reasons
+    %s
+    ### Gossip rejection reasons
 
-        %s\
-        """
-                .formatted(
-                        families("gauge"),
-                        families("counter"),
-                        families("histogram"),
-                        values(PathHealth.values()),
-                        values(PeerPath.State.values()),
-                        values(PeerPath.PathType.values()),
-                        firewallReasons(),
-                        reasons(PolicyTable.DropReason.class),
-                        reasons(RejectionReason.class));
+    %s\
+    """
+        .formatted(
+            families("gauge"),
+            families("counter"),
+            families("histogram"),
+            values(PathHealth.values()),
+            values(PeerPath.State.values()),
+            values(PeerPath.PathType.values()),
+            firewallReasons(),
+            reasons(PolicyTable.DropReason.class),
+            reasons(RejectionReason.class));
+  }
+
+  private static String families(String type) {
+    return MetricFamily.all().stream()
+        .filter(family -> family.type().equals(type))
+        .map(family -> {
+          var labels = "{" + String.join(",", family.labels()) + "}";
+          return "| `%s%s` | %s |\n"
+              .formatted(family.name(), labels.replace("{}", ""), family.help());
+        })
+        .collect(joining("", "| Metric | Description |\n|---|---|\n", ""));
+  }
+
+  private static String firewallReasons() throws IOException {
+    return Pattern.compile("(?:// (.*)\\s+)?\"(\\w+)_dropped\"")
+        .matcher(source("FilterTableBuilder"))
+        .results()
+        .map(counter -> item(counter.group(2), counter.group(1)))
+        .collect(joining());
+  }
+
+  /** Lists the constants of an enum, each with the first sentence of its Javadoc. */
+  private static String reasons(Class<? extends Enum<?>> type) throws IOException {
+    var source = source(type.getNestHost().getSimpleName()).replaceAll("\\s*\n *\\*(?!/)", "");
+    var text = new StringBuilder();
+    for (var constant : type.getEnumConstants()) {
+      var javadoc =
+          Pattern.compile("/\\*\\* ([^.]*\\.)[^*]*\\*/\\s+" + constant.name() + "\\b")
+              .matcher(source);
+      text.append(item(label(constant), javadoc.find() ? javadoc.group(1) : null));
     }
+    return text.toString();
+  }
 
-    private static String families(String type) {
-        return MetricFamily.all().stream()
-                .filter(family -> family.type().equals(type))
-                .map(family -> {
-                    var labels = "{" + String.join(",", family.labels()) + "}";
-                    return "| `%s%s` | %s |\n"
-                            .formatted(family.name(), labels.replace("{}", ""), family.help());
-                })
-                .collect(joining("", "| Metric | Description |\n|---|---|\n", ""));
-    }
+  private static String values(Enum<?>[] constants) {
+    return Stream.of(constants).map(each -> "`" + label(each) + "`").collect(joining(", "));
+  }
 
-    private static String firewallReasons() throws IOException {
-        return Pattern.compile("(?:// (.*)\\s+)?\"(\\w+)_dropped\"")
-                .matcher(source("FilterTableBuilder"))
-                .results()
-                .map(counter -> item(counter.group(2), counter.group(1)))
-                .collect(joining());
-    }
+  private static String label(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
 
-    /** Lists the constants of an enum, each with the first sentence of its Javadoc. */
-    private static String reasons(Class<? extends Enum<?>> type) throws IOException {
-        var source = source(type.getNestHost().getSimpleName()).replaceAll("\\s*\n *\\*(?!/)", "");
-        var text = new StringBuilder();
-        for (var constant : type.getEnumConstants()) {
-            var javadoc =
-                    Pattern.compile("/\\*\\* ([^.]*\\.)[^*]*\\*/\\s+" + constant.name() + "\\b")
-                            .matcher(source);
-            text.append(item(label(constant), javadoc.find() ? javadoc.group(1) : null));
-        }
-        return text.toString();
-    }
+  private static String item(String reason, @Nullable String description) {
+    assertThat(description).as("the comment of the reason %s", reason).isNotNull();
+    return "* `%s`: %s\n".formatted(reason, description);
+  }
 
-    private static String values(Enum<?>[] constants) {
-        return Stream.of(constants).map(each -> "`" + label(each) + "`").collect(joining(", "));
-    }
-
-    private static String label(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    private static String item(String reason, @Nullable String description) {
-        assertThat(description).as("the comment of the reason %s", reason).isNotNull();
-        return "* `%s`: %s\n".formatted(reason, description);
-    }
-
-    private static String source(String type) throws IOException {
-        var file = SourceTree.types().stream().filter(each -> SourceTree.nameOf(each).equals(type));
-        return Files.readString(file.findFirst().orElseThrow());
-    }
+  private static String source(String type) throws IOException {
+    var file = SourceTree.types().stream().filter(each -> SourceTree.nameOf(each).equals(type));
+    return Files.readString(file.findFirst().orElseThrow());
+  }
 }

@@ -18,19 +18,19 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * different cases.
  */
 class SeededRunProperties {
-    @Property(tries = 5)
-    @AddLifecycleHook(ExpectsTheSeedOfTheRun.class)
-    boolean aPropertyWithoutASeedUsesTheSeedOfTheRun(@ForAll long any) {
-        return true; // The hook below makes the assertion.
-    }
+  @Property(tries = 5)
+  @AddLifecycleHook(ExpectsTheSeedOfTheRun.class)
+  boolean aPropertyWithoutASeedUsesTheSeedOfTheRun(@ForAll long any) {
+    return true; // The hook below makes the assertion.
+  }
 
-    static final class ExpectsTheSeedOfTheRun implements AroundPropertyHook {
-        @Override
-        public PropertyExecutionResult aroundProperty(
-                PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
-            var result = property.execute();
-            assertThat(result.seed()).contains(Integer.toString(TestRunSettings.seed()));
-            return result;
-        }
+  static final class ExpectsTheSeedOfTheRun implements AroundPropertyHook {
+    @Override
+    public PropertyExecutionResult aroundProperty(
+        PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
+      var result = property.execute();
+      assertThat(result.seed()).contains(Integer.toString(TestRunSettings.seed()));
+      return result;
     }
+  }
 }

@@ -13,46 +13,43 @@ import java.util.regex.Pattern;
 
 /** Generates the reference of the node settings from {@code reference.conf}. */
 final class SettingsPage {
-    private static final String SOURCE = "node-runtime/edge/src/main/resources/reference.conf";
-    private static final Pattern WITHOUT_DEFAULT = Pattern.compile("# (intent\\.\\S+): (.*)");
+  private static final String SOURCE = "node-runtime/edge/src/main/resources/reference.conf";
+  private static final Pattern WITHOUT_DEFAULT = Pattern.compile("# (intent\\.\\S+): (.*)");
 
-    private SettingsPage() {}
+  private SettingsPage() {}
 
-    static String render() throws IOException {
-        var tables =
-                new OptionTables("Setting")
-                        .section(
-                                "General", "(?!(cni|dns|services|authority|bootstrap|intent)\\.).*")
-                        .section("CNI", "cni\\..*")
-                        .section("DNS and Services", "(dns|services)\\..*")
-                        .section("Authority", ".*");
-        var source = Files.readString(SourceTree.ROOT.resolve(SOURCE));
-        ConfigFactory.parseString(source).getConfig("selvedge.node").entrySet().stream()
-                .sorted(Comparator.comparingInt(entry -> entry.getValue().origin().lineNumber()))
-                .forEach(entry ->
-                        tables.add(
-                                entry.getKey(),
-                                text(entry.getValue()),
-                                entry.getValue().origin().comments()));
-        WITHOUT_DEFAULT
-                .matcher(source)
-                .results()
-                .forEach(setting -> tables.add(setting.group(1), "", List.of(setting.group(2))));
-        return """
-        # Node settings
+  static String render() throws IOException {
+    var tables =
+        new OptionTables("Setting")
+            .section("General", "(?!(cni|dns|services|authority|bootstrap|intent)\\.).*")
+            .section("CNI", "cni\\..*")
+            .section("DNS and Services", "(dns|services)\\..*")
+            .section("Authority", ".*");
+    var source = Files.readString(SourceTree.ROOT.resolve(SOURCE));
+    ConfigFactory.parseString(source).getConfig("selvedge.node").entrySet().stream()
+        .sorted(Comparator.comparingInt(entry -> entry.getValue().origin().lineNumber()))
+        .forEach(entry ->
+            tables.add(
+                entry.getKey(), text(entry.getValue()), entry.getValue().origin().comments()));
+    WITHOUT_DEFAULT
+        .matcher(source)
+        .results()
+        .forEach(setting -> tables.add(setting.group(1), "", List.of(setting.group(2))));
+    return """
+    # Node settings
 
-        A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
-        `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm value](helm-values.md) of a setting if it has one.
-        [reference.conf](../../%s) has further details.
+    A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
+    `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm value](helm-values.md) of a setting if it has one.
+    [reference.conf](../../%s) has further details.
 
-        %s\
-        """
-                .formatted(SOURCE, tables.render());
-    }
+    %s\
+    """
+        .formatted(SOURCE, tables.render());
+  }
 
-    private static String text(ConfigValue value) {
-        return value.unwrapped() instanceof String string && !string.isEmpty()
-                ? string
-                : value.render(ConfigRenderOptions.concise()).replace(",", ", ");
-    }
+  private static String text(ConfigValue value) {
+    return value.unwrapped() instanceof String string && !string.isEmpty()
+        ? string
+        : value.render(ConfigRenderOptions.concise()).replace(",", ", ");
+  }
 }

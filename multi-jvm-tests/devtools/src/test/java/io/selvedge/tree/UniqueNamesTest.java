@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
  * ambiguous.
  */
 class UniqueNamesTest {
-    @Test
-    void topLevelTypeNamesAreUnique() {
-        var byName = SourceTree.types().stream().collect(groupingBy(SourceTree::nameOf));
-        assertThat(byName).hasSizeGreaterThan(500);
-        assertThat(byName.values()).filteredOn(types -> types.size() > 1).isEmpty();
-    }
+  @Test
+  void topLevelTypeNamesAreUnique() {
+    var byName = SourceTree.types().stream().collect(groupingBy(SourceTree::nameOf));
+    assertThat(byName).hasSizeGreaterThan(500);
+    assertThat(byName.values()).filteredOn(types -> types.size() > 1).isEmpty();
+  }
 }

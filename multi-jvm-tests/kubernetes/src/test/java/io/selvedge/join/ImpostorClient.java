@@ -12,17 +12,15 @@ import java.time.Instant;
  * A join client that requests a node name of its own choice, regardless of the name in its token.
  */
 public final class ImpostorClient {
-    private ImpostorClient() {}
+  private ImpostorClient() {}
 
-    public static void joinAs(JoinServerInfo endpoint, String node, String token, Path directory)
-            throws IOException {
-        var joining =
-                new InvitationJoin(
-                        endpoint.invitationFor(
-                                node,
-                                Instant.MAX,
-                                Bytes.of(token.getBytes(StandardCharsets.UTF_8))),
-                        directory);
-        joining.join(JoinClient.BY_TOKEN, joining.prepare("name", node));
-    }
+  public static void joinAs(JoinServerInfo endpoint, String node, String token, Path directory)
+      throws IOException {
+    var joining =
+        new InvitationJoin(
+            endpoint.invitationFor(
+                node, Instant.MAX, Bytes.of(token.getBytes(StandardCharsets.UTF_8))),
+            directory);
+    joining.join(JoinClient.BY_TOKEN, joining.prepare("name", node));
+  }
 }

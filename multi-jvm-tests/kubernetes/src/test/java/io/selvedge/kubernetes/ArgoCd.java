@@ -13,7 +13,7 @@ import java.util.List;
  * The real application controller and repository server of Argo CD, which manage a test cluster.
  */
 final class ArgoCd implements AutoCloseable {
-    private static final String CRD =
+  private static final String CRD =
 """
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -27,7 +27,7 @@ spec:
   - { name: v1alpha1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }
 """;
 
-    private static final String SETTINGS =
+  private static final String SETTINGS =
 """
 { apiVersion: v1, kind: Namespace, metadata: { name: argocd } }
 ---
@@ -49,60 +49,54 @@ spec:
   clusterResourceWhitelist: [{ group: "*", kind: "*" }]
 """;
 
-    private final List<ServerProcess> servers = new ArrayList<>();
+  private final List<ServerProcess> servers = new ArrayList<>();
 
-    /** Starts Argo CD, which keeps its files and logs in the directory. */
-    ArgoCd(ControlPlane cluster, Path directory)
-            throws IOException, KubernetesBinaries.Unavailable {
-        var programs = KubernetesBinaries.find(Path.of("../.."), "argocd", "redis-server", "helm3");
-        cluster.apply(
-                CRD.formatted("Application", "applications")
-                        + CRD.formatted("AppProject", "appprojects"));
-        cluster.kubectl("wait", "--for=condition=Established", "crd", "--all");
-        cluster.apply(SETTINGS);
-        Files.createSymbolicLink(directory.resolve("helm"), Path.of(programs.path("helm3")));
-        int redis = ControlPlane.freePort();
-        int repository = ControlPlane.freePort();
-        servers.add(
-                ServerProcess.start(
-                        directory,
-                        List.of(
-                                programs.path("redis-server"),
-                                "--bind",
-                                "127.0.0.1",
-                                "--port",
-                                "" + redis)));
-        for (var component :
-                List.of(
-                        "repo-server --disable-tls --address=127.0.0.1 --metrics-address=127.0.0.1 --port="
-                                + repository,
-                        "application-controller --namespace=argocd --app-resync=5 --app-resync-jitter=0 --persist-resource-health --repo-server-plaintext --repo-server=127.0.0.1:"
-                                + repository)) {
-            var words = List.of(component.split(" ", -1));
-            var command =
-                    new ArrayList<>(
-                            List.of(
-                                    "env",
-                                    "PATH=" + directory + ":" + System.getenv("PATH"),
-                                    "TMPDIR=" + directory,
-                                    "KUBECONFIG=" + cluster.kubeconfig(),
-                                    "ARGOCD_FAKE_IN_CLUSTER=true",
-                                    "ARGOCD_GPG_ENABLED=false",
-                                    "ARGOCD_BINARY_NAME=argocd-" + words.getFirst(),
-                                    programs.path("argocd"),
-                                    "--redis=127.0.0.1:" + redis,
-                                    "--metrics-port=" + ControlPlane.freePort()));
-            command.addAll(words.subList(1, words.size()));
-            servers.add(ServerProcess.start(directory, command));
-        }
+  /** Starts Argo CD, which keeps its files and logs in the directory. */
+  ArgoCd(ControlPlane cluster, Path directory) throws IOException, KubernetesBinaries.Unavailable {
+    var programs = KubernetesBinaries.find(Path.of("../.."), "argocd", "redis-server", "helm3");
+    cluster.apply(
+        CRD.formatted("Application", "applications") + CRD.formatted("AppProject", "appprojects"));
+    cluster.kubectl("wait", "--for=condition=Established", "crd", "--all");
+    cluster.apply(SETTINGS);
+    Files.createSymbolicLink(directory.resolve("helm"), Path.of(programs.path("helm3")));
+    int redis = ControlPlane.freePort();
+    int repository = ControlPlane.freePort();
+    servers.add(
+        ServerProcess.start(
+            directory,
+            List.of(programs.path("redis-server"), "--bind", "127.0.0.1", "--port", "" + redis)));
+    for (var component :
+        List.of(
+            "repo-server --disable-tls --address=127.0.0.1 --metrics-address=127.0.0.1 --port="
+                + repository,
+            "application-controller --namespace=argocd --app-resync=5 --app-resync-jitter=0"
+                + " --persist-resource-health --repo-server-plaintext --repo-server=127.0.0.1:"
+                + repository)) {
+      var words = List.of(component.split(" ", -1));
+      var command =
+          new ArrayList<>(
+              List.of(
+                  "env",
+                  "PATH=" + directory + ":" + System.getenv("PATH"),
+                  "TMPDIR=" + directory,
+                  "KUBECONFIG=" + cluster.kubeconfig(),
+                  "ARGOCD_FAKE_IN_CLUSTER=true",
+                  "ARGOCD_GPG_ENABLED=false",
+                  "ARGOCD_BINARY_NAME=argocd-" + words.getFirst(),
+                  programs.path("argocd"),
+                  "--redis=127.0.0.1:" + redis,
+                  "--metrics-port=" + ControlPlane.freePort()));
+      command.addAll(words.subList(1, words.size()));
+      servers.add(ServerProcess.start(directory, command));
     }
+  }
 
-    String logTail() {
-        return servers.getLast().logTail();
-    }
+  String logTail() {
+    return servers.getLast().logTail();
+  }
 
-    @Override
-    public void close() {
-        servers.reversed().forEach(ServerProcess::close);
-    }
+  @Override
+  public void close() {
+    servers.reversed().forEach(ServerProcess::close);
+  }
 }

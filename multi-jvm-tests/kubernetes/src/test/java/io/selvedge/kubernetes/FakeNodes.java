@@ -37,161 +37,161 @@ import org.jspecify.annotations.Nullable;
  */
 final class FakeNodes implements Operator.OperatorHostNode {
 
-    private final KubernetesClient admin;
-    private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
-    private final Set<String> joined = ConcurrentHashMap.newKeySet();
-    private volatile @Nullable Intent wanted;
-    private volatile @Nullable String trouble;
-    private volatile JoinConfig.@Nullable PrivateEndpoint forConnectors;
+  private final KubernetesClient admin;
+  private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
+  private final Set<String> joined = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Intent wanted;
+  private volatile @Nullable String trouble;
+  private volatile JoinConfig.@Nullable PrivateEndpoint forConnectors;
 
-    FakeNodes(KubernetesClient admin) {
-        this.admin = admin;
+  FakeNodes(KubernetesClient admin) {
+    this.admin = admin;
+  }
+
+  /**
+   * Returns the mutable set of nodes that are unreachable over the fabric, although Kubernetes has
+   * not noticed.
+   */
+  Set<String> unreachable() {
+    return unreachable;
+  }
+
+  /** Makes the operator deploy the connectors, as with a separate authority. */
+  void separateAuthority() {
+    forConnectors = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
+  }
+
+  void onIntent(IntentSourceReadResult declared) {
+    if (declared instanceof IntentSourceReadResult.Snapshot whole
+        && IntentAssembler.assemble("test", whole, LastGoodObjects.EMPTY)
+            instanceof IntentResult.Loaded loaded) {
+      wanted = loaded.intent();
     }
+  }
 
-    /**
-     * Returns the mutable set of nodes that are unreachable over the fabric, although Kubernetes
-     * has not noticed.
-     */
-    Set<String> unreachable() {
-        return unreachable;
-    }
-
-    /** Makes the operator deploy the connectors, as with a separate authority. */
-    void separateAuthority() {
-        forConnectors = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
-    }
-
-    void onIntent(IntentSourceReadResult declared) {
-        if (declared instanceof IntentSourceReadResult.Snapshot whole
-                && IntentAssembler.assemble("test", whole, LastGoodObjects.EMPTY)
-                        instanceof IntentResult.Loaded loaded) {
-            wanted = loaded.intent();
-        }
-    }
-
-    /**
-     * Performs one pending kubelet action, which is deleting or starting a pod. Returns false if no
-     * action is pending.
-     */
-    boolean step() {
-        for (var pod : scheduledPods()) {
-            if (pod.isMarkedForDeletion()) {
-                var _ = admin.resource(pod).withGracePeriod(0).delete();
-                return true;
-            }
-            if (!isRunning(pod)
-                    && !image(pod).equals("broken")
-                    && pod.getSpec().getRestartPolicy().equals("Always")) {
-                joined.add(pod.getSpec().getNodeName());
-                var _ =
-                        admin.resource(pod)
-                                .subresource("status")
-                                .patch(
-                                        PatchContext.of(PatchType.JSON_MERGE),
+  /**
+   * Performs one pending kubelet action, which is deleting or starting a pod. Returns false if no
+   * action is pending.
+   */
+  boolean step() {
+    for (var pod : scheduledPods()) {
+      if (pod.isMarkedForDeletion()) {
+        var _ = admin.resource(pod).withGracePeriod(0).delete();
+        return true;
+      }
+      if (!isRunning(pod)
+          && !image(pod).equals("broken")
+          && pod.getSpec().getRestartPolicy().equals("Always")) {
+        joined.add(pod.getSpec().getNodeName());
+        var _ =
+            admin
+                .resource(pod)
+                .subresource("status")
+                .patch(
+                    PatchContext.of(PatchType.JSON_MERGE),
 """
 {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
 "containerStatuses": [{"name": "node", "state": {"running": {}}}]}}\
 """);
-                return true;
-            }
-        }
-        return false;
-    }
-
-    List<Pod> scheduledPods() {
-        return admin.pods().inNamespace("selvedge").list().getItems().stream()
-                .filter(pod -> pod.getSpec().getNodeName() != null)
-                .toList();
-    }
-
-    static String image(Pod pod) {
-        return pod.getSpec().getContainers().getFirst().getImage();
-    }
-
-    static boolean isRunning(Pod pod) {
-        return !pod.isMarkedForDeletion() && pod.getStatus().getPhase().equals("Running");
-    }
-
-    @Nullable String trouble() {
-        return trouble;
-    }
-
-    @Override
-    public void reportError(@Nullable String why) {
-        trouble = why;
-    }
-
-    @Override
-    public boolean isLeader() {
         return true;
+      }
     }
+    return false;
+  }
 
-    @Override
-    public @Nullable Intent intent() {
-        return wanted;
-    }
+  List<Pod> scheduledPods() {
+    return admin.pods().inNamespace("selvedge").list().getItems().stream()
+        .filter(pod -> pod.getSpec().getNodeName() != null)
+        .toList();
+  }
 
-    @Override
-    public Map<String, SortedSet<Cidr>> admittedCidrs() {
-        return Map.of();
-    }
+  static String image(Pod pod) {
+    return pod.getSpec().getContainers().getFirst().getImage();
+  }
 
-    @Override
-    public Map<String, NodeGrant> grants() {
-        return joined.stream().collect(Collectors.toMap(node -> node, FakeNodes::grant));
-    }
+  static boolean isRunning(Pod pod) {
+    return !pod.isMarkedForDeletion() && pod.getStatus().getPhase().equals("Running");
+  }
 
-    private static NodeGrant grant(String node) {
-        var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
-        return new NodeGrant(
-                node,
-                new TreeSet<>(),
-                "",
-                "",
-                "",
-                pods.base(),
-                new TreeSet<>(Set.of(pods)),
-                List.of(),
-                new TreeSet<>(),
-                new TreeSet<>(),
-                new RecordPublicKey(Bytes.of(new byte[32])),
-                new IkeKey(Bytes.of(new byte[91])),
-                CloudToEdgeAccess.PODS_ONLY,
-                0);
-    }
+  @Nullable String trouble() {
+    return trouble;
+  }
 
-    @Override
-    public JoinConfig joinConfig(List<String> edges) {
-        return new JoinConfig(
-                "00",
-                "entrance",
-                "selvedge.io/beijing",
-                edges.stream()
-                        .filter(edge -> !joined.contains(edge))
-                        .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)),
-                "id",
-                List.of("stolen"),
-                forConnectors);
-    }
+  @Override
+  public void reportError(@Nullable String why) {
+    trouble = why;
+  }
 
-    @Override
-    public void recoverFromReinstall(
-            String fabricUid, Set<String> running, Set<String> withoutKeys) {
-        joined.removeAll(withoutKeys);
-    }
+  @Override
+  public boolean isLeader() {
+    return true;
+  }
 
-    @Override
-    public Map<String, NodeCheckResult> pollNodes(List<String> first) {
-        var results = new HashMap<String, NodeCheckResult>();
-        for (var pod : scheduledPods()) {
-            var node = pod.getSpec().getNodeName();
-            // A deleted pod still responds until it has terminated.
-            results.put(
-                    node,
-                    pod.getStatus().getPhase().equals("Running") && !unreachable.contains(node)
-                            ? NodeCheckResults.of(node, 9)
-                            : NodeCheckResult.withoutResponse(node, "is off"));
-        }
-        return results;
+  @Override
+  public @Nullable Intent intent() {
+    return wanted;
+  }
+
+  @Override
+  public Map<String, SortedSet<Cidr>> admittedCidrs() {
+    return Map.of();
+  }
+
+  @Override
+  public Map<String, NodeGrant> grants() {
+    return joined.stream().collect(Collectors.toMap(node -> node, FakeNodes::grant));
+  }
+
+  private static NodeGrant grant(String node) {
+    var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
+    return new NodeGrant(
+        node,
+        new TreeSet<>(),
+        "",
+        "",
+        "",
+        pods.base(),
+        new TreeSet<>(Set.of(pods)),
+        List.of(),
+        new TreeSet<>(),
+        new TreeSet<>(),
+        new RecordPublicKey(Bytes.of(new byte[32])),
+        new IkeKey(Bytes.of(new byte[91])),
+        CloudToEdgeAccess.PODS_ONLY,
+        0);
+  }
+
+  @Override
+  public JoinConfig joinConfig(List<String> edges) {
+    return new JoinConfig(
+        "00",
+        "entrance",
+        "selvedge.io/beijing",
+        edges.stream()
+            .filter(edge -> !joined.contains(edge))
+            .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)),
+        "id",
+        List.of("stolen"),
+        forConnectors);
+  }
+
+  @Override
+  public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys) {
+    joined.removeAll(withoutKeys);
+  }
+
+  @Override
+  public Map<String, NodeCheckResult> pollNodes(List<String> first) {
+    var results = new HashMap<String, NodeCheckResult>();
+    for (var pod : scheduledPods()) {
+      var node = pod.getSpec().getNodeName();
+      // A deleted pod still responds until it has terminated.
+      results.put(
+          node,
+          pod.getStatus().getPhase().equals("Running") && !unreachable.contains(node)
+              ? NodeCheckResults.of(node, 9)
+              : NodeCheckResult.withoutResponse(node, "is off"));
     }
+    return results;
+  }
 }

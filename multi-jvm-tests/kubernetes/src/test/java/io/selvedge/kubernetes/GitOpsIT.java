@@ -47,11 +47,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("kubernetes")
 class GitOpsIT {
-    /** Only checks that a control plane can run on this host. The tests start their own. */
-    @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
+  /** Only checks that a control plane can run on this host. The tests start their own. */
+  @RegisterExtension
+  static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
-    private static final String VALUES =
+  private static final String VALUES =
 """
 cluster:
   name: beijing
@@ -61,9 +61,9 @@ cluster:
   serviceClusterIPRange: [10.96.0.0/16]
   cniType: flannel
 """;
-    private static final String SEPARATE = "  authorityNode: cloud2\n";
+  private static final String SEPARATE = "  authorityNode: cloud2\n";
 
-    private static final String NODE =
+  private static final String NODE =
 """
 apiVersion: v1
 kind: Node
@@ -72,381 +72,357 @@ spec: { podCIDRs: [10.244.%d.0/24] }
 status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: Ready, status: "True" }] }
 """;
 
-    private final ControlPlane cluster = ControlPlane.start();
-    private final KubernetesClient admin =
-            new KubernetesClientBuilder()
-                    .withConfig(new KubeApiConnectionConfig(cluster.kubeconfig()).config())
-                    .build();
-    private final FakeNodes nodes = new FakeNodes(admin);
-    private final List<AutoCloseable> running = new ArrayList<>(List.of(cluster, admin));
-    private int hookRuns;
-    @TempDir private Path directory = Path.of("");
+  private final ControlPlane cluster = ControlPlane.start();
+  private final KubernetesClient admin =
+      new KubernetesClientBuilder()
+          .withConfig(new KubeApiConnectionConfig(cluster.kubeconfig()).config())
+          .build();
+  private final FakeNodes nodes = new FakeNodes(admin);
+  private final List<AutoCloseable> running = new ArrayList<>(List.of(cluster, admin));
+  private int hookRuns;
+  @TempDir private Path directory = Path.of("");
 
-    GitOpsIT() throws Exception {}
+  GitOpsIT() throws Exception {}
 
-    @AfterEach
-    void stop() throws Exception {
-        for (var each : running.reversed()) {
-            each.close();
-        }
+  @AfterEach
+  void stop() throws Exception {
+    for (var each : running.reversed()) {
+      each.close();
     }
+  }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void argoCdInstallsSyncsUninstallsAndInstallsAgain(boolean production) throws Exception {
-        cluster.apply(NODE.formatted("cloud1", "connector: " + (production ? "agent" : "''"), 0));
-        cluster.apply(
-                NODE.formatted(
-                        "cloud2", (production ? "selvedge-authority" : "cloud-agent") + ": ''", 1));
-        cluster.apply(NODE.formatted("edge1", "edge: ''", 2));
-        if (production) {
-            nodes.separateAuthority();
-        }
-        var values =
-                production
-                        ? Files.readString(
-                                        ChartDeployer.CHART_DIRECTORY.resolve(
-                                                "profiles/production.yaml"))
-                                + VALUES
-                                + SEPARATE
-                        : VALUES;
-        Files.createDirectories(directory.resolve("fleet/selvedge"));
-        ProcessRunner.runOrThrow(
-                List.of("cp", "-r", ChartIT.CHART, directory + "/fleet/selvedge/chart"), "");
-        git("init", "--initial-branch=main");
-        var argo = new ArgoCd(cluster, directory);
-        running.add(argo);
-        running.add(() -> System.out.println(argo.logTail()));
-        cluster.kubectl(
-                "patch", "configmap/argocd-cm", "--namespace=argocd", "--patch", example("data:"));
-        commit(values);
-
-        install();
-        checkRepeatedSyncsChangeNothing();
-        checkRestoredSecretIsNotDeleted();
-
-        commit(values + "  region: east\n");
-        awaitApplication("Succeeded Synced Healthy", "east");
-        commit(
-                values
-                        + "  region: west\n  moreConnectors: [{ node: missing, publicAddresses: [203.0.113.10] }]\n");
-        awaitApplication("Succeeded Synced Degraded", "west");
-        commit(values);
-        awaitApplication("Succeeded Synced Healthy", "");
-
-        checkUninstallAndReinstall();
-
-        commit((production ? VALUES : VALUES + SEPARATE) + "  region: north\n");
-        eventually(() ->
-                assertThat(application("{.status.operationState}"))
-                        .contains("cannot set or clear cluster.authorityNode"));
-        assertThat(get("fabric/beijing", "{.spec.region}")).isEmpty();
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void argoCdInstallsSyncsUninstallsAndInstallsAgain(boolean production) throws Exception {
+    cluster.apply(NODE.formatted("cloud1", "connector: " + (production ? "agent" : "''"), 0));
+    cluster.apply(
+        NODE.formatted("cloud2", (production ? "selvedge-authority" : "cloud-agent") + ": ''", 1));
+    cluster.apply(NODE.formatted("edge1", "edge: ''", 2));
+    if (production) {
+      nodes.separateAuthority();
     }
+    var values =
+        production
+            ? Files.readString(ChartDeployer.CHART_DIRECTORY.resolve("profiles/production.yaml"))
+                + VALUES
+                + SEPARATE
+            : VALUES;
+    Files.createDirectories(directory.resolve("fleet/selvedge"));
+    ProcessRunner.runOrThrow(
+        List.of("cp", "-r", ChartIT.CHART, directory + "/fleet/selvedge/chart"), "");
+    git("init", "--initial-branch=main");
+    var argo = new ArgoCd(cluster, directory);
+    running.add(argo);
+    running.add(() -> System.out.println(argo.logTail()));
+    cluster.kubectl(
+        "patch", "configmap/argocd-cm", "--namespace=argocd", "--patch", example("data:"));
+    commit(values);
 
-    /** Creates the Application, and starts the authority once the first sync has succeeded. */
-    private void install() throws Exception {
-        cluster.apply(
-                example("kind: Application")
-                        .replace(
-                                "https://git.example/fleet.git", "file://" + directory + "/fleet"));
-        awaitApplication("Succeeded Synced Progressing", "");
-        assertThat(application("{.status.conditions}{.status.operationState.retryCount}"))
-                .isEmpty();
-        eventually(() ->
-                assertThat(get("pods", "{.items[?(@.status.phase=='Running')].metadata.name}"))
-                        .contains("cloud-"));
-        startAuthority();
-        awaitApplication("Succeeded Synced Healthy", "");
-        eventually(() -> {
-            assertThat(get("configmap/operator", "{.data.state}"))
-                    .contains("all pods are up to date");
-            assertThat(nodes.scheduledPods())
-                    .hasSize(3)
-                    .allMatch(FakeNodes::isRunning)
-                    .allMatch(pod ->
-                            pod.getMetadata().getLabels().containsKey("selvedge.io/placement"));
+    install();
+    checkRepeatedSyncsChangeNothing();
+    checkRestoredSecretIsNotDeleted();
+
+    commit(values + "  region: east\n");
+    awaitApplication("Succeeded Synced Healthy", "east");
+    commit(
+        values
+            + "  region: west\n"
+            + "  moreConnectors: [{ node: missing, publicAddresses: [203.0.113.10] }]\n");
+    awaitApplication("Succeeded Synced Degraded", "west");
+    commit(values);
+    awaitApplication("Succeeded Synced Healthy", "");
+
+    checkUninstallAndReinstall();
+
+    commit((production ? VALUES : VALUES + SEPARATE) + "  region: north\n");
+    eventually(() ->
+        assertThat(application("{.status.operationState}"))
+            .contains("cannot set or clear cluster.authorityNode"));
+    assertThat(get("fabric/beijing", "{.spec.region}")).isEmpty();
+  }
+
+  /** Creates the Application, and starts the authority once the first sync has succeeded. */
+  private void install() throws Exception {
+    cluster.apply(
+        example("kind: Application")
+            .replace("https://git.example/fleet.git", "file://" + directory + "/fleet"));
+    awaitApplication("Succeeded Synced Progressing", "");
+    assertThat(application("{.status.conditions}{.status.operationState.retryCount}")).isEmpty();
+    eventually(() ->
+        assertThat(get("pods", "{.items[?(@.status.phase=='Running')].metadata.name}"))
+            .contains("cloud-"));
+    startAuthority();
+    awaitApplication("Succeeded Synced Healthy", "");
+    eventually(() -> {
+      assertThat(get("configmap/operator", "{.data.state}")).contains("all pods are up to date");
+      assertThat(nodes.scheduledPods())
+          .hasSize(3)
+          .allMatch(FakeNodes::isRunning)
+          .allMatch(pod -> pod.getMetadata().getLabels().containsKey("selvedge.io/placement"));
+    });
+    assertThat(get("crds", "{..metadata.name}")).contains("serviceexports", "serviceimports");
+    assertThat(get("crds", "{..finalizers}")).isEmpty();
+  }
+
+  private void checkRepeatedSyncsChangeNothing() throws IOException {
+    var before = identities();
+    for (int i = 0; i < 3; i++) {
+      int runs = hookRuns;
+      // Requests the sync again if Argo CD is idle and has not run the hook.
+      eventually(() -> {
+        if (hookRuns == runs && application("{.operation}").isEmpty()) {
+          cluster.kubectl(
+              "patch",
+              "application/selvedge",
+              "--namespace=argocd",
+              "--type=merge",
+              "--patch={ \"operation\": { \"sync\": { \"prune\": true } }, \"status\": {"
+                  + " \"operationState\": null } }");
+        }
+        assertThat(hookRuns).isGreaterThan(runs);
+      });
+      awaitApplication("Succeeded Synced Healthy", "");
+    }
+    int runs = hookRuns;
+    staysTrue(() -> assertThat(hookRuns).as("Argo CD starts no sync by itself").isEqualTo(runs));
+    assertThat(identities()).isEqualTo(before);
+    assertThat(application("{.status.conditions}")).isEmpty();
+  }
+
+  private void checkRestoredSecretIsNotDeleted() throws Exception {
+    var secret =
+        "{ apiVersion: v1, kind: Secret, metadata: { name: authority, namespace: selvedge }, data: { root.pub: %s } }"
+            .formatted(
+                Base64.getEncoder()
+                    .encodeToString(
+                        nodes.joinConfig(List.of()).root().getBytes(StandardCharsets.UTF_8)));
+    cluster.apply("---\n" + secret);
+    eventually(() -> assertThat(get("secrets", "{..metadata.name}")).doesNotContain("authority"));
+
+    var file =
+        Files.writeString(
+            directory.resolve("fleet/selvedge/chart/templates/secret.yaml"), "---\n" + secret);
+    commit();
+    eventually(() ->
+        assertThat(get("configmap/operator", "{.data.notes}")).contains("a tool restores it"));
+    var uid = get("secret/authority", "{.metadata.uid}");
+    staysTrue(() -> assertThat(get("secret/authority", "{.metadata.uid}")).isEqualTo(uid));
+    Files.delete(file);
+    commit();
+    eventually(() -> assertThat(get("secrets", "{..metadata.name}")).doesNotContain("authority"));
+  }
+
+  /** The cleanup pods remain on all nodes, and occupy the port that the new pods need. */
+  private void checkUninstallAndReinstall() throws Exception {
+    awaitApplication("Succeeded Synced Healthy", "");
+    cluster.kubectl("delete", "application/selvedge", "--namespace=argocd", "--wait=false");
+    eventually(() ->
+        assertThat(cluster.kubectl("get", "applications", "--namespace=argocd", "-oname"))
+            .isEmpty());
+    running.removeLast().close();
+    assertThat(
+            cluster
+                .kubectl("get", "daemonsets,fabrics,jobs", "--namespace=selvedge", "-oname")
+                .lines())
+        .containsExactly("daemonset.apps/uninstall");
+    assertThat(get("daemonset/uninstall", "{.status.numberReady}")).isEqualTo("3");
+
+    install();
+    eventually(() ->
+        assertThat(get("daemonsets,pods", "{.items[*].metadata.name}"))
+            .doesNotContain("uninstall"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "cloud2"})
+  void renderingWithoutHooksIsCompleteAndCanBeAppliedRepeatedly(String authorityNode)
+      throws Exception {
+    cluster.kubectl("create", "namespace", "selvedge");
+    cluster.kubectl("apply", "--server-side", "-f", ChartIT.CHART + "/crds");
+    cluster.kubectl("wait", "--for=condition=Established", "crd", "--all");
+    var manifests =
+        ChartIT.helmOrFail(
+            "helm4",
+            "template",
+            "selvedge",
+            ChartIT.CHART,
+            ChartIT.REQUIRED_VALUES,
+            ChartIT.CIDR_VALUES,
+            "--set=hooks=false,cluster.authorityNode=" + authorityNode);
+    var file = Files.writeString(directory.resolve("all.yaml"), manifests).toString();
+
+    assertThat(cluster.kubectl("apply", "--server-side", "-f", file))
+        .contains("serviceexports.multicluster", "serviceimports.multicluster")
+        .doesNotContain("uninstall", "clean-nodes", "try-images");
+    var before = identities();
+    cluster.kubectl("apply", "--server-side", "-f", file);
+    assertThat(identities()).isEqualTo(before);
+  }
+
+  /** Starts the operator and the status writer as the authority's pod does. */
+  private void startAuthority() throws IOException {
+    var access = ChartDeployer.cloudNodeAccess(cluster);
+    var objects = new OperatorObjectCache();
+    var status =
+        KubeStatusWriter.start(
+            access,
+            new KubeStatusWriter.NodeHealthSource(
+                _ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
+            LoopClock.SYSTEM);
+    status.leader(true);
+    var source =
+        new KubernetesIntentSource(
+            access,
+            IntentObjectKind.withoutServices(),
+            _ -> List.of(),
+            new AcceptedResourceVersionFile(
+                Files.createTempDirectory(directory, "state").resolve("version")),
+            1,
+            objects.andThen(status));
+    source.start(declared -> {
+      nodes.onIntent(declared);
+      if (declared instanceof IntentSourceReadResult.Snapshot whole) {
+        status.updateIntent(
+            whole, IntentAssembler.assemble("kubernetes", whole, LastGoodObjects.EMPTY));
+      }
+    });
+    var operator = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
+    running.add(() -> {
+      operator.interrupt();
+      operator.join();
+      source.close();
+      status.close();
+    });
+  }
+
+  /** Acts as the kubelets until they have nothing to do. */
+  private void runPods() throws IOException {
+    for (var pod : nodes.scheduledPods()) {
+      if (!pod.getSpec().getRestartPolicy().equals("Always")
+          && pod.getStatus().getPhase().equals("Pending")) {
+        complete(pod);
+      }
+    }
+    var _ = nodes.step();
+  }
+
+  private void complete(Pod hook) throws IOException {
+    var status = "phase: Succeeded";
+    for (var container : hook.getSpec().getContainers()) {
+      if (container.getName().equals("layout")) {
+        var command = new ArrayList<>(List.of("env"));
+        for (var variable : container.getEnv()) {
+          var value = variable.getValue();
+          if (variable.getValueFrom() != null) {
+            var key = variable.getValueFrom().getConfigMapKeyRef();
+            var map = admin.configMaps().inNamespace("selvedge").withName(key.getName()).get();
+            value = map == null ? null : map.getData().get(key.getKey());
+          }
+          if (value != null) {
+            command.add(variable.getName() + "=" + value);
+          }
+        }
+        command.addAll(container.getCommand());
+        var result = ProcessRunner.run(command, "");
+        hookRuns++;
+        if (result.code() != 0) {
+          status = "phase: Failed, message: '%s'".formatted(result.err().strip());
+        }
+      }
+    }
+    cluster.kubectl(
+        "patch",
+        "pod",
+        hook.getMetadata().getName(),
+        "--namespace=selvedge",
+        "--subresource=status",
+        "--patch=status: { %s }".formatted(status));
+  }
+
+  private void awaitApplication(String state, String region) {
+    eventually(() -> {
+      assertThat(
+              application(
+                  "{.status.operationState.phase} {.status.sync.status}"
+                      + " {.status.health.status}{.operation}"))
+          .as(
+              application(
+                  "{.status.conditions} {.status.operationState.message} {range"
+                      + " .status.resources[*]}{.name}={.status}{.health} {end}"))
+          .isEqualTo(state);
+      assertThat(get("fabric/beijing", "{.spec.region}")).isEqualTo(region);
+    });
+  }
+
+  private void eventually(ThrowingRunnable assertion) {
+    during(Duration.ZERO, assertion);
+  }
+
+  private void staysTrue(ThrowingRunnable assertion) {
+    during(Duration.ofSeconds(15), assertion);
+  }
+
+  private void during(Duration time, ThrowingRunnable assertion) {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(300))
+        .during(time)
+        .atMost(Duration.ofMinutes(2))
+        .ignoreExceptions()
+        .untilAsserted(() -> {
+          runPods();
+          assertion.run();
         });
-        assertThat(get("crds", "{..metadata.name}")).contains("serviceexports", "serviceimports");
-        assertThat(get("crds", "{..finalizers}")).isEmpty();
-    }
+  }
 
-    private void checkRepeatedSyncsChangeNothing() throws IOException {
-        var before = identities();
-        for (int i = 0; i < 3; i++) {
-            int runs = hookRuns;
-            // Requests the sync again if Argo CD is idle and has not run the hook.
-            eventually(() -> {
-                if (hookRuns == runs && application("{.operation}").isEmpty()) {
-                    cluster.kubectl(
-                            "patch",
-                            "application/selvedge",
-                            "--namespace=argocd",
-                            "--type=merge",
-                            "--patch={ \"operation\": { \"sync\": { \"prune\": true } }, \"status\": { \"operationState\": null } }");
-                }
-                assertThat(hookRuns).isGreaterThan(runs);
-            });
-            awaitApplication("Succeeded Synced Healthy", "");
-        }
-        int runs = hookRuns;
-        staysTrue(
-                () -> assertThat(hookRuns).as("Argo CD starts no sync by itself").isEqualTo(runs));
-        assertThat(identities()).isEqualTo(before);
-        assertThat(application("{.status.conditions}")).isEmpty();
-    }
+  /** Lists the objects with values that change if an object is recreated or its spec is changed. */
+  private String identities() throws IOException {
+    return get(
+        "pods,daemonsets,fabrics,crds,configmaps,secrets",
+        "{range .items[?(@.metadata.name!='try-images')]}{.metadata.name} {.metadata.uid}"
+            + " {.metadata.generation}{'\\n'}{end}");
+  }
 
-    private void checkRestoredSecretIsNotDeleted() throws Exception {
-        var secret =
-                "{ apiVersion: v1, kind: Secret, metadata: { name: authority, namespace: selvedge }, data: { root.pub: %s } }"
-                        .formatted(
-                                Base64.getEncoder()
-                                        .encodeToString(
-                                                nodes.joinConfig(List.of())
-                                                        .root()
-                                                        .getBytes(StandardCharsets.UTF_8)));
-        cluster.apply("---\n" + secret);
-        eventually(
-                () -> assertThat(get("secrets", "{..metadata.name}")).doesNotContain("authority"));
+  private String application(String path) throws IOException {
+    return cluster.kubectl(
+        "get", "application/selvedge", "--namespace=argocd", "-ojsonpath=" + path);
+  }
 
-        var file =
-                Files.writeString(
-                        directory.resolve("fleet/selvedge/chart/templates/secret.yaml"),
-                        "---\n" + secret);
-        commit();
-        eventually(() ->
-                assertThat(get("configmap/operator", "{.data.notes}"))
-                        .contains("a tool restores it"));
-        var uid = get("secret/authority", "{.metadata.uid}");
-        staysTrue(() -> assertThat(get("secret/authority", "{.metadata.uid}")).isEqualTo(uid));
-        Files.delete(file);
-        commit();
-        eventually(
-                () -> assertThat(get("secrets", "{..metadata.name}")).doesNotContain("authority"));
-    }
+  private String get(String resource, String path) throws IOException {
+    return cluster.kubectl("get", resource, "--namespace=selvedge", "-ojsonpath=" + path);
+  }
 
-    /** The cleanup pods remain on all nodes, and occupy the port that the new pods need. */
-    private void checkUninstallAndReinstall() throws Exception {
-        awaitApplication("Succeeded Synced Healthy", "");
-        cluster.kubectl("delete", "application/selvedge", "--namespace=argocd", "--wait=false");
-        eventually(() ->
-                assertThat(cluster.kubectl("get", "applications", "--namespace=argocd", "-oname"))
-                        .isEmpty());
-        running.removeLast().close();
-        assertThat(
-                        cluster.kubectl(
-                                        "get",
-                                        "daemonsets,fabrics,jobs",
-                                        "--namespace=selvedge",
-                                        "-oname")
-                                .lines())
-                .containsExactly("daemonset.apps/uninstall");
-        assertThat(get("daemonset/uninstall", "{.status.numberReady}")).isEqualTo("3");
+  private void commit(String values) throws IOException {
+    Files.writeString(directory.resolve("fleet/selvedge/values.yaml"), values);
+    commit();
+  }
 
-        install();
-        eventually(() ->
-                assertThat(get("daemonsets,pods", "{.items[*].metadata.name}"))
-                        .doesNotContain("uninstall"));
-    }
+  private void commit() throws IOException {
+    git("add", "--all");
+    git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message=Change");
+    cluster.kubectl(
+        "annotate",
+        "applications",
+        "--all",
+        "--namespace=argocd",
+        "--overwrite",
+        "argocd.argoproj.io/refresh=normal");
+  }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"", "cloud2"})
-    void renderingWithoutHooksIsCompleteAndCanBeAppliedRepeatedly(String authorityNode)
-            throws Exception {
-        cluster.kubectl("create", "namespace", "selvedge");
-        cluster.kubectl("apply", "--server-side", "-f", ChartIT.CHART + "/crds");
-        cluster.kubectl("wait", "--for=condition=Established", "crd", "--all");
-        var manifests =
-                ChartIT.helmOrFail(
-                        "helm4",
-                        "template",
-                        "selvedge",
-                        ChartIT.CHART,
-                        ChartIT.REQUIRED_VALUES,
-                        ChartIT.CIDR_VALUES,
-                        "--set=hooks=false,cluster.authorityNode=" + authorityNode);
-        var file = Files.writeString(directory.resolve("all.yaml"), manifests).toString();
+  private void git(String... arguments) {
+    var command = new ArrayList<>(List.of("git", "-C", directory + "/fleet"));
+    command.addAll(List.of(arguments));
+    ProcessRunner.runOrThrow(command, "");
+  }
 
-        assertThat(cluster.kubectl("apply", "--server-side", "-f", file))
-                .contains("serviceexports.multicluster", "serviceimports.multicluster")
-                .doesNotContain("uninstall", "clean-nodes", "try-images");
-        var before = identities();
-        cluster.kubectl("apply", "--server-side", "-f", file);
-        assertThat(identities()).isEqualTo(before);
-    }
-
-    /** Starts the operator and the status writer as the authority's pod does. */
-    private void startAuthority() throws IOException {
-        var access = ChartDeployer.cloudNodeAccess(cluster);
-        var objects = new OperatorObjectCache();
-        var status =
-                KubeStatusWriter.start(
-                        access,
-                        new KubeStatusWriter.NodeHealthSource(
-                                _ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
-                        LoopClock.SYSTEM);
-        status.leader(true);
-        var source =
-                new KubernetesIntentSource(
-                        access,
-                        IntentObjectKind.withoutServices(),
-                        _ -> List.of(),
-                        new AcceptedResourceVersionFile(
-                                Files.createTempDirectory(directory, "state").resolve("version")),
-                        1,
-                        objects.andThen(status));
-        source.start(declared -> {
-            nodes.onIntent(declared);
-            if (declared instanceof IntentSourceReadResult.Snapshot whole) {
-                status.updateIntent(
-                        whole,
-                        IntentAssembler.assemble("kubernetes", whole, LastGoodObjects.EMPTY));
-            }
-        });
-        var operator = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
-        running.add(() -> {
-            operator.interrupt();
-            operator.join();
-            source.close();
-            status.close();
-        });
-    }
-
-    /** Acts as the kubelets until they have nothing to do. */
-    private void runPods() throws IOException {
-        for (var pod : nodes.scheduledPods()) {
-            if (!pod.getSpec().getRestartPolicy().equals("Always")
-                    && pod.getStatus().getPhase().equals("Pending")) {
-                complete(pod);
-            }
-        }
-        var _ = nodes.step();
-    }
-
-    private void complete(Pod hook) throws IOException {
-        var status = "phase: Succeeded";
-        for (var container : hook.getSpec().getContainers()) {
-            if (container.getName().equals("layout")) {
-                var command = new ArrayList<>(List.of("env"));
-                for (var variable : container.getEnv()) {
-                    var value = variable.getValue();
-                    if (variable.getValueFrom() != null) {
-                        var key = variable.getValueFrom().getConfigMapKeyRef();
-                        var map =
-                                admin.configMaps()
-                                        .inNamespace("selvedge")
-                                        .withName(key.getName())
-                                        .get();
-                        value = map == null ? null : map.getData().get(key.getKey());
-                    }
-                    if (value != null) {
-                        command.add(variable.getName() + "=" + value);
-                    }
-                }
-                command.addAll(container.getCommand());
-                var result = ProcessRunner.run(command, "");
-                hookRuns++;
-                if (result.code() != 0) {
-                    status = "phase: Failed, message: '%s'".formatted(result.err().strip());
-                }
-            }
-        }
-        cluster.kubectl(
-                "patch",
-                "pod",
-                hook.getMetadata().getName(),
-                "--namespace=selvedge",
-                "--subresource=status",
-                "--patch=status: { %s }".formatted(status));
-    }
-
-    private void awaitApplication(String state, String region) {
-        eventually(() -> {
-            assertThat(
-                            application(
-                                    "{.status.operationState.phase} {.status.sync.status} {.status.health.status}{.operation}"))
-                    .as(
-                            application(
-                                    "{.status.conditions} {.status.operationState.message} {range .status.resources[*]}{.name}={.status}{.health} {end}"))
-                    .isEqualTo(state);
-            assertThat(get("fabric/beijing", "{.spec.region}")).isEqualTo(region);
-        });
-    }
-
-    private void eventually(ThrowingRunnable assertion) {
-        during(Duration.ZERO, assertion);
-    }
-
-    private void staysTrue(ThrowingRunnable assertion) {
-        during(Duration.ofSeconds(15), assertion);
-    }
-
-    private void during(Duration time, ThrowingRunnable assertion) {
-        await().pollInSameThread()
-                .pollInterval(Duration.ofMillis(300))
-                .during(time)
-                .atMost(Duration.ofMinutes(2))
-                .ignoreExceptions()
-                .untilAsserted(() -> {
-                    runPods();
-                    assertion.run();
-                });
-    }
-
-    /**
-     * Lists the objects with values that change if an object is recreated or its spec is changed.
-     */
-    private String identities() throws IOException {
-        return get(
-                "pods,daemonsets,fabrics,crds,configmaps,secrets",
-                "{range .items[?(@.metadata.name!='try-images')]}{.metadata.name} {.metadata.uid} {.metadata.generation}{'\\n'}{end}");
-    }
-
-    private String application(String path) throws IOException {
-        return cluster.kubectl(
-                "get", "application/selvedge", "--namespace=argocd", "-ojsonpath=" + path);
-    }
-
-    private String get(String resource, String path) throws IOException {
-        return cluster.kubectl("get", resource, "--namespace=selvedge", "-ojsonpath=" + path);
-    }
-
-    private void commit(String values) throws IOException {
-        Files.writeString(directory.resolve("fleet/selvedge/values.yaml"), values);
-        commit();
-    }
-
-    private void commit() throws IOException {
-        git("add", "--all");
-        git(
-                "-c",
-                "user.name=test",
-                "-c",
-                "user.email=test@example.com",
-                "commit",
-                "--message=Change");
-        cluster.kubectl(
-                "annotate",
-                "applications",
-                "--all",
-                "--namespace=argocd",
-                "--overwrite",
-                "argocd.argoproj.io/refresh=normal");
-    }
-
-    private void git(String... arguments) {
-        var command = new ArrayList<>(List.of("git", "-C", directory + "/fleet"));
-        command.addAll(List.of(arguments));
-        ProcessRunner.runOrThrow(command, "");
-    }
-
-    /** Returns the guide's first YAML example that contains a text. */
-    private static String example(String text) throws IOException {
-        return Stream.of(Files.readString(Path.of("../../docs/how-to/install.md")).split("```", -1))
-                .filter(block -> block.startsWith("yaml") && block.contains(text))
-                .findFirst()
-                .orElseThrow()
-                .substring("yaml".length())
-                .stripTrailing()
-                .stripIndent();
-    }
+  /** Returns the guide's first YAML example that contains a text. */
+  private static String example(String text) throws IOException {
+    return Stream.of(Files.readString(Path.of("../../docs/how-to/install.md")).split("```", -1))
+        .filter(block -> block.startsWith("yaml") && block.contains(text))
+        .findFirst()
+        .orElseThrow()
+        .substring("yaml".length())
+        .stripTrailing()
+        .stripIndent();
+  }
 }

@@ -39,11 +39,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("kubernetes")
 class KstatusIT {
-    /** Only checks that a control plane can run on this host. The test starts its own. */
-    @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
+  /** Only checks that a control plane can run on this host. The test starts its own. */
+  @RegisterExtension
+  static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
-    private static final String OBJECTS =
+  private static final String OBJECTS =
 """
 ---
 apiVersion: fabedge.io/v1alpha1
@@ -62,109 +62,106 @@ metadata: { name: foreign, namespace: default }
 spec: { type: ClusterIP }
 """;
 
-    private static final String FABRIC = "fabrics.selvedge.io/beijing";
-    private static final String COMMUNITY = "communities.fabedge.io/line-1";
-    private static final String CLUSTER = "clusters.fabedge.io/shanghai";
-    private static final String FOREIGN = "globalservices.dns.fabedge.io/foreign";
+  private static final String FABRIC = "fabrics.selvedge.io/beijing";
+  private static final String COMMUNITY = "communities.fabedge.io/line-1";
+  private static final String CLUSTER = "clusters.fabedge.io/shanghai";
+  private static final String FOREIGN = "globalservices.dns.fabedge.io/foreign";
 
-    @Test
-    void reportsWhetherEachGenerationIsInEffectWhileAllEdgesAreOffline(@TempDir Path state)
-            throws Exception {
-        var all = List.of(FABRIC, COMMUNITY, CLUSTER, FOREIGN);
-        try (Stream<Path> crds = Files.list(ChartDeployer.CHART_DIRECTORY.resolve("crds"))) {
-            assertThat(crds.map(crd -> String.valueOf(crd.getFileName())))
-                    .containsExactlyInAnyOrderElementsOf(
-                            all.stream().map(each -> each.replaceFirst("/.*", ".yaml")).toList());
-        }
-        try (var cluster = ControlPlane.start()) {
-            ChartDeployer.apply(cluster);
-            cluster.kubectl("delete", "validatingadmissionpolicybindings", "--all");
-            cluster.apply(SampleManifests.fabricOf(2) + OBJECTS);
-            for (var object : all) {
-                assertThat(of(cluster, object)).as(object).startsWith("InProgress");
+  @Test
+  void reportsWhetherEachGenerationIsInEffectWhileAllEdgesAreOffline(@TempDir Path state)
+      throws Exception {
+    var all = List.of(FABRIC, COMMUNITY, CLUSTER, FOREIGN);
+    try (Stream<Path> crds = Files.list(ChartDeployer.CHART_DIRECTORY.resolve("crds"))) {
+      assertThat(crds.map(crd -> String.valueOf(crd.getFileName())))
+          .containsExactlyInAnyOrderElementsOf(
+              all.stream().map(each -> each.replaceFirst("/.*", ".yaml")).toList());
+    }
+    try (var cluster = ControlPlane.start()) {
+      ChartDeployer.apply(cluster);
+      cluster.kubectl("delete", "validatingadmissionpolicybindings", "--all");
+      cluster.apply(SampleManifests.fabricOf(2) + OBJECTS);
+      for (var object : all) {
+        assertThat(of(cluster, object)).as(object).startsWith("InProgress");
+      }
+
+      var access = ChartDeployer.cloudNodeAccess(cluster);
+      var offline =
+          new FabricHealth(
+              List.of(
+                  NodeCheckResults.of("node0", 0, "node1", "node2"),
+                  NodeCheckResult.withoutResponse("node1", "is off"),
+                  NodeCheckResult.withoutResponse("node2", "is off")),
+              List.of(),
+              List.of(),
+              List.of(),
+              Map.of());
+      var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
+      try (var status =
+              KubeStatusWriter.start(
+                  access,
+                  new KubeStatusWriter.NodeHealthSource(
+                      _ -> ApiResponse.ok(offline), Map::of, () -> 0),
+                  LoopClock.SYSTEM);
+          var source =
+              new KubernetesIntentSource(
+                  access,
+                  EnumSet.allOf(IntentObjectKind.class),
+                  _ -> List.of(),
+                  new AcceptedResourceVersionFile(state.resolve("version")),
+                  1,
+                  status)) {
+        source.start(declared -> {
+          if (declared instanceof IntentSourceReadResult.Snapshot whole) {
+            try {
+              status.updateIntent(whole, effective.update("kubernetes", whole));
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
             }
-
-            var access = ChartDeployer.cloudNodeAccess(cluster);
-            var offline =
-                    new FabricHealth(
-                            List.of(
-                                    NodeCheckResults.of("node0", 0, "node1", "node2"),
-                                    NodeCheckResult.withoutResponse("node1", "is off"),
-                                    NodeCheckResult.withoutResponse("node2", "is off")),
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            Map.of());
-            var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
-            try (var status =
-                            KubeStatusWriter.start(
-                                    access,
-                                    new KubeStatusWriter.NodeHealthSource(
-                                            _ -> ApiResponse.ok(offline), Map::of, () -> 0),
-                                    LoopClock.SYSTEM);
-                    var source =
-                            new KubernetesIntentSource(
-                                    access,
-                                    EnumSet.allOf(IntentObjectKind.class),
-                                    _ -> List.of(),
-                                    new AcceptedResourceVersionFile(state.resolve("version")),
-                                    1,
-                                    status)) {
-                source.start(declared -> {
-                    if (declared instanceof IntentSourceReadResult.Snapshot whole) {
-                        try {
-                            status.updateIntent(whole, effective.update("kubernetes", whole));
-                        } catch (IOException e) {
-                            throw new UncheckedIOException(e);
-                        }
-                    }
-                });
-                status.leader(true);
-                for (var object : List.of(FABRIC, COMMUNITY, CLUSTER)) {
-                    expect(cluster, object, "Current.*");
-                }
-                expect(cluster, FOREIGN, "Failed.*");
-
-                status.leader(false);
-                patch(cluster, COMMUNITY, "members: [beijing.node1, beijing.nod2]");
-                assertThat(of(cluster, COMMUNITY)).startsWith("InProgress");
-                status.leader(true);
-                expect(cluster, COMMUNITY, "Failed.*nod2.*");
-                patch(cluster, COMMUNITY, "members: [beijing.node1, beijing.connector]");
-                expect(cluster, COMMUNITY, "Current.*");
-
-                patch(cluster, CLUSTER, "cidrs: [10.244.0.0/16]");
-                expect(cluster, CLUSTER, "Failed.*overlaps.*");
-
-                patch(cluster, FABRIC, "workloads: { image: a, arguments: { proxy-mode: ipvs } }");
-                expect(cluster, FABRIC, "Current.*");
-                patch(
-                        cluster,
-                        FABRIC,
-                        "connectors: [{ node: missing, publicAddresses: [203.0.113.1] }]");
-                expect(cluster, FABRIC, "Failed.*missing.*");
-            }
+          }
+        });
+        status.leader(true);
+        for (var object : List.of(FABRIC, COMMUNITY, CLUSTER)) {
+          expect(cluster, object, "Current.*");
         }
-    }
+        expect(cluster, FOREIGN, "Failed.*");
 
-    private static void patch(ControlPlane cluster, String object, String spec) throws IOException {
-        cluster.kubectl("patch", object, "--type=merge", "--patch=spec: { %s }".formatted(spec));
-    }
+        status.leader(false);
+        patch(cluster, COMMUNITY, "members: [beijing.node1, beijing.nod2]");
+        assertThat(of(cluster, COMMUNITY)).startsWith("InProgress");
+        status.leader(true);
+        expect(cluster, COMMUNITY, "Failed.*nod2.*");
+        patch(cluster, COMMUNITY, "members: [beijing.node1, beijing.connector]");
+        expect(cluster, COMMUNITY, "Current.*");
 
-    private static void expect(ControlPlane cluster, String object, String pattern) {
-        await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(
-                        () -> assertThat(of(cluster, object)).as(object).matches("(?s)" + pattern));
-    }
+        patch(cluster, CLUSTER, "cidrs: [10.244.0.0/16]");
+        expect(cluster, CLUSTER, "Failed.*overlaps.*");
 
-    /** Returns the status and the message that kstatus computes for an object. */
-    static String of(ControlPlane cluster, String object, String... options)
-            throws IOException, KubernetesBinaries.Unavailable {
-        var get =
-                Stream.concat(Stream.of("get", object, "--output=json"), Stream.of(options))
-                        .toArray(String[]::new);
-        return ProcessRunner.runOrThrow(
-                List.of(KubernetesBinaries.find(Path.of("../.."), "kstatus").path("kstatus")),
-                cluster.kubectl(get));
+        patch(cluster, FABRIC, "workloads: { image: a, arguments: { proxy-mode: ipvs } }");
+        expect(cluster, FABRIC, "Current.*");
+        patch(cluster, FABRIC, "connectors: [{ node: missing, publicAddresses: [203.0.113.1] }]");
+        expect(cluster, FABRIC, "Failed.*missing.*");
+      }
     }
+  }
+
+  private static void patch(ControlPlane cluster, String object, String spec) throws IOException {
+    cluster.kubectl("patch", object, "--type=merge", "--patch=spec: { %s }".formatted(spec));
+  }
+
+  private static void expect(ControlPlane cluster, String object, String pattern) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(of(cluster, object)).as(object).matches("(?s)" + pattern));
+  }
+
+  /** Returns the status and the message that kstatus computes for an object. */
+  static String of(ControlPlane cluster, String object, String... options)
+      throws IOException, KubernetesBinaries.Unavailable {
+    var get =
+        Stream.concat(Stream.of("get", object, "--output=json"), Stream.of(options))
+            .toArray(String[]::new);
+    return ProcessRunner.runOrThrow(
+        List.of(KubernetesBinaries.find(Path.of("../.."), "kstatus").path("kstatus")),
+        cluster.kubectl(get));
+  }
 }

@@ -23,22 +23,18 @@ import picocli.CommandLine;
 @Tag("kubernetes")
 @ResourceLock("demo-lab")
 class KubernetesLabIT {
-    /** Only checks that a control plane can run on this host. The lab starts its own API server. */
-    @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
+  /** Only checks that a control plane can run on this host. The lab starts its own API server. */
+  @RegisterExtension
+  static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @Test
-    void demoPassesWhenApiServerIsKilled() throws IOException {
-        var report = directory.resolve("report.json");
-        int code =
-                new CommandLine(new DemoCommand())
-                        .execute(
-                                "--kubernetes",
-                                "--cut-seconds=20",
-                                "--restart=cloud1",
-                                "--report=" + report);
-        assertThat(code).as(Files.readString(report)).isZero();
-    }
+  @Test
+  void demoPassesWhenApiServerIsKilled() throws IOException {
+    var report = directory.resolve("report.json");
+    int code =
+        new CommandLine(new DemoCommand())
+            .execute("--kubernetes", "--cut-seconds=20", "--restart=cloud1", "--report=" + report);
+    assertThat(code).as(Files.readString(report)).isZero();
+  }
 }

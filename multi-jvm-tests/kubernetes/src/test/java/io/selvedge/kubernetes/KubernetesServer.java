@@ -24,79 +24,78 @@ import org.opentest4j.TestAbortedException;
  * lists them at the end of its output.
  */
 public final class KubernetesServer extends FixtureResetExtension implements BeforeAllCallback {
-    private static final ExtensionContext.Namespace NAMESPACE =
-            ExtensionContext.Namespace.create(KubernetesServer.class);
+  private static final ExtensionContext.Namespace NAMESPACE =
+      ExtensionContext.Namespace.create(KubernetesServer.class);
 
-    private @Nullable ControlPlane server;
+  private @Nullable ControlPlane server;
 
-    /** The result of starting the control plane, shared by all test classes. */
-    private sealed interface StartResult {
-        record Started(ControlPlane server) implements StartResult, AutoCloseable {
-            @Override
-            public void close() throws IOException {
-                server.close();
-            }
-        }
-
-        record Skipped(String reason) implements StartResult {}
+  /** The result of starting the control plane, shared by all test classes. */
+  private sealed interface StartResult {
+    record Started(ControlPlane server) implements StartResult, AutoCloseable {
+      @Override
+      public void close() throws IOException {
+        server.close();
+      }
     }
 
-    /**
-     * Returns an extension that only skips a test class if the host cannot run a control plane. It
-     * starts nothing, and resets nothing after a failed test.
-     */
-    public static BeforeAllCallback availabilityCheck() {
-        return _ -> {
-            try {
-                var _ = KubernetesBinaries.find(Path.of("../.."));
-            } catch (KubernetesBinaries.Unavailable reason) {
-                throw new TestAbortedException(reason.getMessage());
-            }
+    record Skipped(String reason) implements StartResult {}
+  }
+
+  /**
+   * Returns an extension that only skips a test class if the host cannot run a control plane. It
+   * starts nothing, and resets nothing after a failed test.
+   */
+  public static BeforeAllCallback availabilityCheck() {
+    return _ -> {
+      try {
+        var _ = KubernetesBinaries.find(Path.of("../.."));
+      } catch (KubernetesBinaries.Unavailable reason) {
+        throw new TestAbortedException(reason.getMessage());
+      }
+    };
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) throws IOException {
+    var start =
+        context
+            .getRoot()
+            .getStore(NAMESPACE)
+            .computeIfAbsent(StartResult.class, _ -> startControlPlane(), StartResult.class);
+    server =
+        switch (start) {
+          case StartResult.Started(var started) -> started;
+          case StartResult.Skipped(var reason) -> throw new TestAbortedException(reason);
         };
-    }
+  }
 
-    @Override
-    public void beforeAll(ExtensionContext context) throws IOException {
-        var start =
-                context.getRoot()
-                        .getStore(NAMESPACE)
-                        .computeIfAbsent(
-                                StartResult.class, _ -> startControlPlane(), StartResult.class);
-        server =
-                switch (start) {
-                    case StartResult.Started(var started) -> started;
-                    case StartResult.Skipped(var reason) -> throw new TestAbortedException(reason);
-                };
+  @Override
+  protected void afterTearDown(ExtensionContext context) {
+    try {
+      context.getRoot().getStore(NAMESPACE).remove(StartResult.class);
+      get().close();
+      beforeAll(context);
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
+  }
 
-    @Override
-    protected void afterTearDown(ExtensionContext context) {
-        try {
-            context.getRoot().getStore(NAMESPACE).remove(StartResult.class);
-            get().close();
-            beforeAll(context);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+  /** Returns the shared control plane. Tests must undo their changes to it. */
+  public ControlPlane get() {
+    if (server == null) {
+      throw new IllegalStateException(
+          "the control plane has not been started; register the extension in a" + " static field");
     }
+    return server;
+  }
 
-    /** Returns the shared control plane. Tests must undo their changes to it. */
-    public ControlPlane get() {
-        if (server == null) {
-            throw new IllegalStateException(
-                    "the control plane has not been started; register the extension in a"
-                            + " static field");
-        }
-        return server;
+  private static StartResult startControlPlane() {
+    try {
+      return new StartResult.Started(ControlPlane.start());
+    } catch (KubernetesBinaries.Unavailable reason) {
+      return new StartResult.Skipped(String.valueOf(reason.getMessage()));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
-
-    private static StartResult startControlPlane() {
-        try {
-            return new StartResult.Started(ControlPlane.start());
-        } catch (KubernetesBinaries.Unavailable reason) {
-            return new StartResult.Skipped(String.valueOf(reason.getMessage()));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
+  }
 }

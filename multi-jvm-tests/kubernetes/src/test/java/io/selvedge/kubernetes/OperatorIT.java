@@ -47,393 +47,392 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 class OperatorIT {
 
-    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+  @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final ControlPlane kubernetes = KUBERNETES.get();
-    private final KubernetesClient admin =
-            new KubernetesClientBuilder()
-                    .withConfig(new KubeApiConnectionConfig(kubernetes.kubeconfig()).config())
-                    .build();
-    private final FakeNodes nodes = new FakeNodes(admin);
-    private final OperatorObjectCache objects = new OperatorObjectCache();
+  private final ControlPlane kubernetes = KUBERNETES.get();
+  private final KubernetesClient admin =
+      new KubernetesClientBuilder()
+          .withConfig(new KubeApiConnectionConfig(kubernetes.kubeconfig()).config())
+          .build();
+  private final FakeNodes nodes = new FakeNodes(admin);
+  private final OperatorObjectCache objects = new OperatorObjectCache();
 
-    /** The nodes that have had a running pod. */
-    private final Set<String> startedNodes = new HashSet<>();
+  /** The nodes that have had a running pod. */
+  private final Set<String> startedNodes = new HashSet<>();
 
-    private KubeApiConnectionConfig access = new KubeApiConnectionConfig(null);
-    private int operatorRestarts;
+  private KubeApiConnectionConfig access = new KubeApiConnectionConfig(null);
+  private int operatorRestarts;
 
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @AfterEach
-    void clear() throws IOException {
-        admin.close();
-        kubernetes.kubectl(
-                "delete",
-                "daemonsets,pods,secrets,fabrics,clusters,ippools,nodes",
-                "--all",
-                "--force",
-                "--namespace=selvedge");
+  @AfterEach
+  void clear() throws IOException {
+    admin.close();
+    kubernetes.kubectl(
+        "delete",
+        "daemonsets,pods,secrets,fabrics,clusters,ippools,nodes",
+        "--all",
+        "--force",
+        "--namespace=selvedge");
+  }
+
+  OperatorIT() throws IOException {}
+
+  @Test
+  void reconcilesWorkloadsOneNodeAtATime() throws Exception {
+    ChartDeployer.apply(kubernetes);
+    kubernetes.kubectl(
+        "apply", "-f", "../../deploy/chart/operator", "-f", "../../examples/calico/fabric.yaml");
+    node("cloud1", "connector");
+    node("cloud2", "cloud-agent");
+    node("worker9", "worker");
+    node("edge1", "edge");
+    node("edge2", "edge");
+    node("edge8", "edge");
+    kubernetes.kubectl("label", "node/edge8", "selvedge.io/migration=pending");
+    access = ChartDeployer.cloudNodeAccess(kubernetes);
+    try (var source =
+        new KubernetesIntentSource(
+            access,
+            IntentObjectKind.withoutServices(),
+            _ -> List.of(),
+            new AcceptedResourceVersionFile(directory.resolve("version")),
+            1,
+            objects)) {
+      source.start(nodes::onIntent);
+      checkInitialInstall();
+      checkUnsuitablePlacementIsReported();
+      checkInvalidRolloutSettingsAreRejected();
+      checkBrokenImagePausesRolloutAtFirstNode();
+      checkArgumentChangeRestartsOnlyItsNode();
+      checkSwitchBetweenDaemonSetAndBarePods();
+      checkLoopFixesDriftAndThenIdles();
+      checkCleanupRemovesOnlyOwnFields();
+      checkMirrorPodsAreRejectedAndIgnored();
     }
+    RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-operator");
+    System.out.printf("FIGURE operator instances discarded after a write: %d%n", operatorRestarts);
+  }
 
-    OperatorIT() throws IOException {}
+  private void checkInitialInstall() throws IOException {
+    kubernetes.apply(
+        "apiVersion: fabedge.io/v1alpha1\n"
+            + "kind: Cluster\n"
+            + "metadata: { name: tianjin }\n"
+            + "spec: { cidrs: [10.250.0.0/16] }");
+    release("one");
+    settle(() -> images().equals("{cloud1=one, cloud2=one, edge1=one, edge2=one}"));
+    assertThat(get("ippools", "{.items[?(@.spec.disabled)].metadata.name}"))
+        .isEqualTo("beijing-10-245-0-0-16 tianjin-10-250-0-0-16");
+    assertThat(get("node/edge2", "{.metadata.annotations.fabedge\\.io/subnets}"))
+        .isEqualTo("10.245.2.0/24");
+    assertThat(get("daemonset/edge", "{.metadata.ownerReferences[0].kind}")).isEqualTo("Fabric");
+    assertThat(get("daemonsets,pods,configmaps,ippools", "{.items[*].metadata.finalizers}"))
+        .isEmpty();
+    assertThat(get("configmap/revoked", "{.data.nodes}{.metadata.ownerReferences}"))
+        .as("the list of revoked nodes outlives the Fabric")
+        .isEqualTo("stolen");
+  }
 
-    @Test
-    void reconcilesWorkloadsOneNodeAtATime() throws Exception {
-        ChartDeployer.apply(kubernetes);
-        kubernetes.kubectl(
-                "apply",
-                "-f",
-                "../../deploy/chart/operator",
-                "-f",
-                "../../examples/calico/fabric.yaml");
-        node("cloud1", "connector");
-        node("cloud2", "cloud-agent");
-        node("worker9", "worker");
-        node("edge1", "edge");
-        node("edge2", "edge");
-        node("edge8", "edge");
-        kubernetes.kubectl("label", "node/edge8", "selvedge.io/migration=pending");
-        access = ChartDeployer.cloudNodeAccess(kubernetes);
-        try (var source =
-                new KubernetesIntentSource(
-                        access,
-                        IntentObjectKind.withoutServices(),
-                        _ -> List.of(),
-                        new AcceptedResourceVersionFile(directory.resolve("version")),
-                        1,
-                        objects)) {
-            source.start(nodes::onIntent);
-            checkInitialInstall();
-            checkUnsuitablePlacementIsReported();
-            checkInvalidRolloutSettingsAreRejected();
-            checkBrokenImagePausesRolloutAtFirstNode();
-            checkArgumentChangeRestartsOnlyItsNode();
-            checkSwitchBetweenDaemonSetAndBarePods();
-            checkLoopFixesDriftAndThenIdles();
-            checkCleanupRemovesOnlyOwnFields();
-            checkMirrorPodsAreRejectedAndIgnored();
-        }
-        RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-operator");
-        System.out.printf(
-                "FIGURE operator instances discarded after a write: %d%n", operatorRestarts);
+  private void checkUnsuitablePlacementIsReported() throws IOException {
+    kubernetes.kubectl(
+        "patch",
+        "node/edge1",
+        "--subresource=status",
+        "-p",
+        "status: { nodeInfo: { kubeletVersion: v1.32.10-kubeedge-v1.23.1 } }");
+    settle(() -> get("configmap/operator", "{.data.notes}").contains("KubeEdge"));
+    assertThat(get("configmap/operator", "{.data.state}")).contains("nodes need attention");
+    assertThat(get("configmap/operator", "{.data.notes}").lines())
+        .satisfiesExactly(
+            edge -> assertThat(edge).contains("node edge1", "agent.placement=Pods"),
+            worker -> assertThat(worker).contains("label node worker9", "cloud-agent"));
+  }
+
+  private void checkCleanupRemovesOnlyOwnFields() throws IOException {
+    kubernetes.kubectl("annotate", "node/edge8", "fabedge.io/subnets=10.245.8.0/24");
+    try (var api = new KubeApiClient(access)) {
+      var condition = Map.of("type", "SelvedgeHealthy", "status", "True");
+      api.applyStatus(
+          IntentObjectKind.NODE,
+          "selvedge",
+          new ObjectMetaBuilder().withName("edge8").build(),
+          Map.of("status", Map.of("conditions", List.of(condition))));
+      assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
     }
+    assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
+    assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");
+  }
 
-    private void checkInitialInstall() throws IOException {
-        kubernetes.apply(
-                "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: tianjin }\nspec: { cidrs: [10.250.0.0/16] }");
-        release("one");
-        settle(() -> images().equals("{cloud1=one, cloud2=one, edge1=one, edge2=one}"));
-        assertThat(get("ippools", "{.items[?(@.spec.disabled)].metadata.name}"))
-                .isEqualTo("beijing-10-245-0-0-16 tianjin-10-250-0-0-16");
-        assertThat(get("node/edge2", "{.metadata.annotations.fabedge\\.io/subnets}"))
-                .isEqualTo("10.245.2.0/24");
-        assertThat(get("daemonset/edge", "{.metadata.ownerReferences[0].kind}"))
-                .isEqualTo("Fabric");
-        assertThat(get("daemonsets,pods,configmaps,ippools", "{.items[*].metadata.finalizers}"))
-                .isEmpty();
-        assertThat(get("configmap/revoked", "{.data.nodes}{.metadata.ownerReferences}"))
-                .as("the list of revoked nodes outlives the Fabric")
-                .isEqualTo("stolen");
+  private void checkMirrorPodsAreRejectedAndIgnored() throws IOException {
+    var mirror =
+        """
+        apiVersion: v1
+        kind: Pod
+        metadata:
+          name: forged
+          namespace: selvedge
+          labels: { selvedge.io/placement: Pods }
+          annotations: { kubernetes.io/config.mirror: "" }
+        spec: { nodeName: edge1, containers: [{ name: node, image: two }] }
+        """;
+    assertThatThrownBy(() -> kubernetes.apply(mirror))
+        .hasMessageContaining("accepts no mirror pods");
+    kubernetes.kubectl("delete", "validatingadmissionpolicybinding/selvedge-mirror-pods");
+    await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> kubernetes.apply(mirror));
+    try (var api = new KubeResourceClient(access)) {
+      assertThat(api.list(Set.of(ManagedResourceKind.POD)).pods())
+          .isNotEmpty()
+          .noneMatch(pod -> pod.name().equals("forged"));
     }
+  }
 
-    private void checkUnsuitablePlacementIsReported() throws IOException {
-        kubernetes.kubectl(
-                "patch",
-                "node/edge1",
-                "--subresource=status",
-                "-p",
-                "status: { nodeInfo: { kubeletVersion: v1.32.10-kubeedge-v1.23.1 } }");
-        settle(() -> get("configmap/operator", "{.data.notes}").contains("KubeEdge"));
-        assertThat(get("configmap/operator", "{.data.state}")).contains("nodes need attention");
-        assertThat(get("configmap/operator", "{.data.notes}").lines())
-                .satisfiesExactly(
-                        edge -> assertThat(edge).contains("node edge1", "agent.placement=Pods"),
-                        worker -> assertThat(worker).contains("label node worker9", "cloud-agent"));
+  private void checkBrokenImagePausesRolloutAtFirstNode() throws IOException {
+    nodes.unreachable().addAll(Set.of("cloud2", "edge1", "edge2"));
+    release("broken");
+    settle(() ->
+        admin
+            .configMaps()
+            .inNamespace("selvedge")
+            .withName("operator")
+            .get()
+            .getData()
+            .toString()
+            .contains(
+                "0 of 4 nodes updated, 4 pending, 0 offline; waiting for cloud2 (its agent does not"
+                    + " respond)"));
+    nodes.unreachable().clear();
+    settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
+    assertThat(get("configmap/operator", "{.data.state}"))
+        .isEqualTo(
+            "0 of 4 nodes updated, 4 pending, 0 offline; updating cloud2 (its pod is starting)");
+    nodes.unreachable().add("edge1");
+    release("two");
+    settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
+    nodes.unreachable().clear();
+    settle(() -> !images().contains("one") && images().contains("edge1"));
+  }
+
+  private void checkInvalidRolloutSettingsAreRejected() {
+    for (var invalid : List.of("maxUnavailable: 0", "maxUnavailable: all", "maxFailed: 101%")) {
+      assertThatThrownBy(() -> patchWorkloads("rollout: { %s }".formatted(invalid)))
+          .hasMessageContaining("spec.workloads.rollout.max");
     }
+  }
 
-    private void checkCleanupRemovesOnlyOwnFields() throws IOException {
-        kubernetes.kubectl("annotate", "node/edge8", "fabedge.io/subnets=10.245.8.0/24");
-        try (var api = new KubeApiClient(access)) {
-            var condition = Map.of("type", "SelvedgeHealthy", "status", "True");
-            api.applyStatus(
-                    IntentObjectKind.NODE,
-                    "selvedge",
-                    new ObjectMetaBuilder().withName("edge8").build(),
-                    Map.of("status", Map.of("conditions", List.of(condition))));
-            assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
-        }
-        assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
-        assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");
+  private void checkArgumentChangeRestartsOnlyItsNode() throws IOException {
+    var before = pods(pod -> pod.getMetadata().getUid());
+    for (var subresource : List.of("", "status")) {
+      assertThatThrownBy(() -> annotateAsKubelet(subresource, "argument.fabedge.io/log-level"))
+          .hasMessageContaining("kubelets must not change");
+      annotateAsKubelet(subresource, "example.org/own" + subresource);
     }
+    kubernetes.kubectl(
+        "annotate",
+        "node/edge2",
+        "argument.fabedge.io/sync-period=5s",
+        "argument.fabedge.io/proxy-mode=ipvs");
+    settle(() ->
+        pods(pod -> pod.getSpec().getContainers().getFirst().getArgs().toString())
+            .containsValue("[edge2:selvedge.node.reconcile.interval=5s]"));
+    before.entrySet().removeAll(pods(pod -> pod.getMetadata().getUid()).entrySet());
+    assertThat(before).containsOnlyKeys("edge2");
+    assertThat(get("configmap/operator", "{.data.notes}"))
+        .contains("proxy-mode on edge2 is ignored");
+  }
 
-    private void checkMirrorPodsAreRejectedAndIgnored() throws IOException {
-        var mirror =
-                """
-                apiVersion: v1
-                kind: Pod
-                metadata:
-                  name: forged
-                  namespace: selvedge
-                  labels: { selvedge.io/placement: Pods }
-                  annotations: { kubernetes.io/config.mirror: "" }
-                spec: { nodeName: edge1, containers: [{ name: node, image: two }] }
-                """;
-        assertThatThrownBy(() -> kubernetes.apply(mirror))
-                .hasMessageContaining("accepts no mirror pods");
-        kubernetes.kubectl("delete", "validatingadmissionpolicybinding/selvedge-mirror-pods");
-        await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> kubernetes.apply(mirror));
-        try (var api = new KubeResourceClient(access)) {
-            assertThat(api.list(Set.of(ManagedResourceKind.POD)).pods())
-                    .isNotEmpty()
-                    .noneMatch(pod -> pod.name().equals("forged"));
-        }
-    }
-
-    private void checkBrokenImagePausesRolloutAtFirstNode() throws IOException {
-        nodes.unreachable().addAll(Set.of("cloud2", "edge1", "edge2"));
-        release("broken");
-        settle(() ->
-                admin.configMaps()
+  private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {
+    patchWorkloads("edges: Pods");
+    settle(() -> owners().endsWith("edge1=[Fabric], edge2=[Fabric]}"));
+    node("edge3", "edge");
+    settle(() -> owners().endsWith("edge3=[Fabric]}"));
+    assertThat(get("secrets", "{.items[*]}")).as("the Secrets of used invitations").isEmpty();
+    assertThat(
+            admin
+                .getKubernetesSerialization()
+                .asJson(
+                    admin
+                        .pods()
                         .inNamespace("selvedge")
-                        .withName("operator")
-                        .get()
-                        .getData()
-                        .toString()
-                        .contains(
-                                "0 of 4 nodes updated, 4 pending, 0 offline; waiting for cloud2 (its agent does not respond)"));
-        nodes.unreachable().clear();
-        settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
-        assertThat(get("configmap/operator", "{.data.state}"))
-                .isEqualTo(
-                        "0 of 4 nodes updated, 4 pending, 0 offline; updating cloud2 (its pod is starting)");
-        nodes.unreachable().add("edge1");
-        release("two");
-        settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
-        nodes.unreachable().clear();
-        settle(() -> !images().contains("one") && images().contains("edge1"));
-    }
+                        .withLabel("selvedge.io/placement", "Pods")
+                        .list()))
+        .as("edge pods reference no other API objects")
+        .contains("edge3")
+        .doesNotContain("KeyRef", "projected", "secret", "configMap", "emptyDir");
+    assertThat(get("configmap/operator", "{.data.notes}")).doesNotContain("KubeEdge");
+    patchWorkloads("edges: DaemonSet");
+    settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
+  }
 
-    private void checkInvalidRolloutSettingsAreRejected() {
-        for (var invalid : List.of("maxUnavailable: 0", "maxUnavailable: all", "maxFailed: 101%")) {
-            assertThatThrownBy(() -> patchWorkloads("rollout: { %s }".formatted(invalid)))
-                    .hasMessageContaining("spec.workloads.rollout.max");
-        }
+  private void checkLoopFixesDriftAndThenIdles() throws Exception {
+    var loop = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
+    try {
+      await()
+          .atMost(TIMEOUT)
+          .until(() ->
+              kubernetes.auditLog().stream()
+                  .anyMatch(line -> line.contains("/secrets?") && line.contains("\"watch\"")));
+      kubernetes.kubectl("set", "image", "daemonset/edge", "node=other", "--namespace=selvedge");
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> get("daemonset/edge", "{..containers[0].image}").equals("two"));
+      kubernetes.kubectl("delete", "cluster", "tianjin");
+      kubernetes.apply(
+          "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: obsolete,"
+              + " namespace: selvedge, labels: { app.kubernetes.io/managed-by:"
+              + " selvedge-operator } }");
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(() ->
+              assertThat(get("ippools,configmaps", "{.items[*].metadata.name}"))
+                  .doesNotContain("tianjin", "obsolete")
+                  .contains("default-ipv4-ippool"));
+      assertThat(nodes.trouble()).isNull();
+    } finally {
+      loop.interrupt();
+      loop.join();
     }
+    settle(() -> true);
+  }
 
-    private void checkArgumentChangeRestartsOnlyItsNode() throws IOException {
-        var before = pods(pod -> pod.getMetadata().getUid());
-        for (var subresource : List.of("", "status")) {
-            assertThatThrownBy(
-                            () -> annotateAsKubelet(subresource, "argument.fabedge.io/log-level"))
-                    .hasMessageContaining("kubelets must not change");
-            annotateAsKubelet(subresource, "example.org/own" + subresource);
-        }
-        kubernetes.kubectl(
-                "annotate",
-                "node/edge2",
-                "argument.fabedge.io/sync-period=5s",
-                "argument.fabedge.io/proxy-mode=ipvs");
-        settle(() ->
-                pods(pod -> pod.getSpec().getContainers().getFirst().getArgs().toString())
-                        .containsValue("[edge2:selvedge.node.reconcile.interval=5s]"));
-        before.entrySet().removeAll(pods(pod -> pod.getMetadata().getUid()).entrySet());
-        assertThat(before).containsOnlyKeys("edge2");
-        assertThat(get("configmap/operator", "{.data.notes}"))
-                .contains("proxy-mode on edge2 is ignored");
+  /**
+   * Runs the operator until the condition is true and a round has nothing to write. The fake
+   * kubelets are as slow as possible: they act only when the operator is idle.
+   */
+  private void settle(Callable<Boolean> condition) throws IOException {
+    try (var api = new KubeResourceClient(access)) {
+      await()
+          .pollInSameThread()
+          .pollInterval(Duration.ofMillis(20))
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                boolean satisfied = condition.call();
+                boolean idle = !writeOnce(api) && !nodes.step();
+                assertSafeRollout();
+                return satisfied && idle ? "settled" : images() + owners();
+              },
+              "settled"::equals);
     }
+  }
 
-    private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {
-        patchWorkloads("edges: Pods");
-        settle(() -> owners().endsWith("edge1=[Fabric], edge2=[Fabric]}"));
-        node("edge3", "edge");
-        settle(() -> owners().endsWith("edge3=[Fabric]}"));
-        assertThat(get("secrets", "{.items[*]}")).as("the Secrets of used invitations").isEmpty();
-        assertThat(
-                        admin.getKubernetesSerialization()
-                                .asJson(
-                                        admin.pods()
-                                                .inNamespace("selvedge")
-                                                .withLabel("selvedge.io/placement", "Pods")
-                                                .list()))
-                .as("edge pods reference no other API objects")
-                .contains("edge3")
-                .doesNotContain("KeyRef", "projected", "secret", "configMap", "emptyDir");
-        assertThat(get("configmap/operator", "{.data.notes}")).doesNotContain("KubeEdge");
-        patchWorkloads("edges: DaemonSet");
-        settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
+  private boolean writeOnce(KubeResourceClient api) throws IOException {
+    var operator = new Operator(access, objects, nodes);
+    var facts = operator.facts();
+    var writes =
+        facts == null
+            ? List.<KubeWriteRequest>of()
+            : operator.reconcile(facts, api.list(facts.kinds())).writes();
+    if (!writes.isEmpty()) {
+      api.write(writes.getFirst());
+      operatorRestarts++;
     }
+    return !writes.isEmpty();
+  }
 
-    private void checkLoopFixesDriftAndThenIdles() throws Exception {
-        var loop = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
-        try {
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            kubernetes.auditLog().stream()
-                                    .anyMatch(line ->
-                                            line.contains("/secrets?")
-                                                    && line.contains("\"watch\"")));
-            kubernetes.kubectl(
-                    "set", "image", "daemonset/edge", "node=other", "--namespace=selvedge");
-            await().atMost(TIMEOUT)
-                    .until(() -> get("daemonset/edge", "{..containers[0].image}").equals("two"));
-            kubernetes.kubectl("delete", "cluster", "tianjin");
-            kubernetes.apply(
-                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: obsolete,"
-                            + " namespace: selvedge, labels: { app.kubernetes.io/managed-by:"
-                            + " selvedge-operator } }");
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() ->
-                            assertThat(get("ippools,configmaps", "{.items[*].metadata.name}"))
-                                    .doesNotContain("tianjin", "obsolete")
-                                    .contains("default-ipv4-ippool"));
-            assertThat(nodes.trouble()).isNull();
-        } finally {
-            loop.interrupt();
-            loop.join();
-        }
-        settle(() -> true);
-    }
+  private void assertSafeRollout() {
+    var placed = nodes.scheduledPods();
+    assertThat(placed).map(pod -> pod.getSpec().getNodeName()).doesNotHaveDuplicates();
+    var running =
+        placed.stream()
+            .filter(FakeNodes::isRunning)
+            .map(pod -> pod.getSpec().getNodeName())
+            .toList();
+    startedNodes.addAll(running);
+    assertThat(startedNodes)
+        .filteredOn(node -> !running.contains(node))
+        .as("nodes whose pod is not running")
+        .hasSizeLessThan(2)
+        .noneMatch(nodes.unreachable()::contains);
+  }
 
-    /**
-     * Runs the operator until the condition is true and a round has nothing to write. The fake
-     * kubelets are as slow as possible: they act only when the operator is idle.
-     */
-    private void settle(Callable<Boolean> condition) throws IOException {
-        try (var api = new KubeResourceClient(access)) {
-            await().pollInSameThread()
-                    .pollInterval(Duration.ofMillis(20))
-                    .atMost(TIMEOUT)
-                    .until(
-                            () -> {
-                                boolean satisfied = condition.call();
-                                boolean idle = !writeOnce(api) && !nodes.step();
-                                assertSafeRollout();
-                                return satisfied && idle ? "settled" : images() + owners();
-                            },
-                            "settled"::equals);
-        }
-    }
+  private String images() {
+    return pods(FakeNodes::image).toString();
+  }
 
-    private boolean writeOnce(KubeResourceClient api) throws IOException {
-        var operator = new Operator(access, objects, nodes);
-        var facts = operator.facts();
-        var writes =
-                facts == null
-                        ? List.<KubeWriteRequest>of()
-                        : operator.reconcile(facts, api.list(facts.kinds())).writes();
-        if (!writes.isEmpty()) {
-            api.write(writes.getFirst());
-            operatorRestarts++;
-        }
-        return !writes.isEmpty();
-    }
+  private String owners() {
+    return pods(pod ->
+            pod.getMetadata().getOwnerReferences().stream()
+                .map(owner -> owner.getKind())
+                .toList()
+                .toString())
+        .toString();
+  }
 
-    private void assertSafeRollout() {
-        var placed = nodes.scheduledPods();
-        assertThat(placed).map(pod -> pod.getSpec().getNodeName()).doesNotHaveDuplicates();
-        var running =
-                placed.stream()
-                        .filter(FakeNodes::isRunning)
-                        .map(pod -> pod.getSpec().getNodeName())
-                        .toList();
-        startedNodes.addAll(running);
-        assertThat(startedNodes)
-                .filteredOn(node -> !running.contains(node))
-                .as("nodes whose pod is not running")
-                .hasSizeLessThan(2)
-                .noneMatch(nodes.unreachable()::contains);
-    }
+  private SortedMap<String, String> pods(Function<Pod, String> property) {
+    var byNode = new TreeMap<String, String>();
+    nodes
+        .scheduledPods()
+        .forEach(pod -> byNode.put(pod.getSpec().getNodeName(), property.apply(pod)));
+    return byNode;
+  }
 
-    private String images() {
-        return pods(FakeNodes::image).toString();
-    }
-
-    private String owners() {
-        return pods(pod ->
-                        pod.getMetadata().getOwnerReferences().stream()
-                                .map(owner -> owner.getKind())
-                                .toList()
-                                .toString())
-                .toString();
-    }
-
-    private SortedMap<String, String> pods(Function<Pod, String> property) {
-        var byNode = new TreeMap<String, String>();
-        nodes.scheduledPods()
-                .forEach(pod -> byNode.put(pod.getSpec().getNodeName(), property.apply(pod)));
-        return byNode;
-    }
-
-    /**
-     * Releases an image in the same order as Helm: first the chart's own DaemonSet, then the
-     * Fabric.
-     */
-    private void release(String image) throws IOException {
-        kubernetes.kubectl(
-                "patch",
-                "daemonset/cloud",
-                "--namespace=selvedge",
-                "-p",
+  /**
+   * Releases an image in the same order as Helm: first the chart's own DaemonSet, then the Fabric.
+   */
+  private void release(String image) throws IOException {
+    kubernetes.kubectl(
+        "patch",
+        "daemonset/cloud",
+        "--namespace=selvedge",
+        "-p",
 """
 metadata: { annotations: { selvedge.io/agents: %1$s } }
 spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec: { containers: [{ name: node, image: %1$s }] } } }
 """
-                        .formatted(image));
-        if (!startedNodes.isEmpty()) {
-            var before = images();
-            settle(() ->
-                    get("configmap/operator", "{.data.state}")
-                            .contains("differs from the image in the Helm release"));
-            assertThat(images())
-                    .as("no pod is updated while the release is half applied")
-                    .isEqualTo(before);
-        }
-        patchWorkloads(
-                "image: %s, rollout: { canarySeconds: 0 }, resources: { edge: { requests: { memory: 1024Mi } } }"
-                        .formatted(image));
+            .formatted(image));
+    if (!startedNodes.isEmpty()) {
+      var before = images();
+      settle(() ->
+          get("configmap/operator", "{.data.state}")
+              .contains("differs from the image in the Helm release"));
+      assertThat(images())
+          .as("no pod is updated while the release is half applied")
+          .isEqualTo(before);
     }
+    patchWorkloads(
+        "image: %s, rollout: { canarySeconds: 0 }, resources: { edge: { requests: { memory: 1024Mi } } }"
+            .formatted(image));
+  }
 
-    private void patchWorkloads(String workloads) throws IOException {
-        kubernetes.kubectl(
-                "patch",
-                "fabric/beijing",
-                "--type=merge",
-                "-p",
-                "spec: { workloads: { %s } }".formatted(workloads));
-    }
+  private void patchWorkloads(String workloads) throws IOException {
+    kubernetes.kubectl(
+        "patch",
+        "fabric/beijing",
+        "--type=merge",
+        "-p",
+        "spec: { workloads: { %s } }".formatted(workloads));
+  }
 
-    private String get(String resource, String path) throws IOException {
-        return kubernetes.kubectl(
-                "get", resource, "--namespace=selvedge", "-o", "jsonpath=" + path);
-    }
+  private String get(String resource, String path) throws IOException {
+    return kubernetes.kubectl("get", resource, "--namespace=selvedge", "-o", "jsonpath=" + path);
+  }
 
-    private void node(String name, String role) throws IOException {
-        kubernetes.apply(
+  private void node(String name, String role) throws IOException {
+    kubernetes.apply(
 """
 apiVersion: v1
 kind: Node
 metadata: { name: %s, labels: { node-role.kubernetes.io/%s: "" } }
 status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: Ready, status: "False" }] }
 """
-                        .formatted(name, role));
-    }
+            .formatted(name, role));
+  }
 
-    private void annotateAsKubelet(String subresource, String annotation) throws IOException {
-        var node = admin.nodes().withName("edge2").get();
-        node.getMetadata().getAnnotations().put(annotation, "5");
-        var file =
-                Files.writeString(
-                        directory.resolve("node.json"),
-                        admin.getKubernetesSerialization().asJson(node));
-        kubernetes.kubectl(
-                "replace",
-                "--raw=/api/v1/nodes/edge2/" + subresource,
-                "--as=system:node:edge2",
-                "--as-group=system:nodes",
-                "--filename=" + file,
-                "--validate=false");
-    }
+  private void annotateAsKubelet(String subresource, String annotation) throws IOException {
+    var node = admin.nodes().withName("edge2").get();
+    node.getMetadata().getAnnotations().put(annotation, "5");
+    var file =
+        Files.writeString(
+            directory.resolve("node.json"), admin.getKubernetesSerialization().asJson(node));
+    kubernetes.kubectl(
+        "replace",
+        "--raw=/api/v1/nodes/edge2/" + subresource,
+        "--as=system:node:edge2",
+        "--as-group=system:nodes",
+        "--filename=" + file,
+        "--validate=false");
+  }
 }

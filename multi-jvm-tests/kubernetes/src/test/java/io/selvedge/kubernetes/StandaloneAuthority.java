@@ -46,124 +46,115 @@ import java.util.function.BinaryOperator;
  * Records are stored in a map instead of being replicated by a node agent.
  */
 final class StandaloneAuthority implements AutoCloseable {
-    private final Map<RecordSlot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
-    private final NodeIdentity identity;
-    private final NodeAuthority authority;
-    private final AkkaClusterManager akkaCluster;
-    private final InvitationIssuer invitationIssuer;
+  private final Map<RecordSlot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
+  private final NodeIdentity identity;
+  private final NodeAuthority authority;
+  private final AkkaClusterManager akkaCluster;
+  private final InvitationIssuer invitationIssuer;
 
-    /**
-     * Enrolls {@code node0} from the manifests into an empty directory and starts its authority.
-     */
-    StandaloneAuthority(Path directory, String manifests, Path kubeconfig) throws IOException {
-        var state = enroll(directory, manifests);
-        int port = ControlPlane.freePort();
-        var settings =
-                NodeSettings.load(
-                        Files.writeString(
-                                directory.resolve("node.conf"),
-                                """
-                                selvedge.node {
-                                  name = node0, data-dir = "%1$s", enrollment = "%2$s/node0"
-                                  intent { kubernetes = "%3$s", registrations = "%1$s/registrations", state = "%1$s" }
-                                  authority { tokens { accepted = on, port = %4$d }, removal-limit = 1 }
-                                }
-                                """
-                                        .formatted(state.path(), directory, kubeconfig, port)));
-        identity = NodeIdentity.load(settings.enrollment());
-        publish(identity.records());
-        authority =
-                NodeAuthority.Provider.find()
-                        .orElseThrow()
-                        .open(
-                                settings,
-                                new NodeAuthority.AuthorityDependencies(
-                                        identity,
-                                        this::view,
-                                        () -> null,
-                                        new ActiveProblems(),
-                                        (_, _) ->
-                                                CompletableFuture.failedStage(
-                                                        new TimeoutException()),
-                                        Map::of,
-                                        _ -> ApiResponse.problem(503, "no node is running"),
-                                        writer ->
-                                                CompletableFuture.completedStage(
-                                                        storedRecords.values().stream()
-                                                                .filter(each ->
-                                                                        each.header()
-                                                                                .writer()
-                                                                                .equals(writer))
-                                                                .toList()),
-                                        this::publish));
-        var address = IpAddress.parse("127.0.84.1");
-        var clusterSettings =
-                new AkkaClusterSettings(
-                        address,
-                        settings.clusterPort(),
-                        true,
-                        TlsStores.in(settings.enrollment()),
-                        new TlsPeerCheck((_, _) -> true));
-        akkaCluster =
-                AkkaClusterManager.start(
-                        clusterSettings, AkkaClusterTimings.defaults(), authority.component());
+  /** Enrolls {@code node0} from the manifests into an empty directory and starts its authority. */
+  StandaloneAuthority(Path directory, String manifests, Path kubeconfig) throws IOException {
+    var state = enroll(directory, manifests);
+    int port = ControlPlane.freePort();
+    var settings =
+        NodeSettings.load(
+            Files.writeString(
+                directory.resolve("node.conf"),
+                """
+                selvedge.node {
+                  name = node0, data-dir = "%1$s", enrollment = "%2$s/node0"
+                  intent { kubernetes = "%3$s", registrations = "%1$s/registrations", state = "%1$s" }
+                  authority { tokens { accepted = on, port = %4$d }, removal-limit = 1 }
+                }
+                """
+                    .formatted(state.path(), directory, kubeconfig, port)));
+    identity = NodeIdentity.load(settings.enrollment());
+    publish(identity.records());
+    authority =
+        NodeAuthority.Provider.find()
+            .orElseThrow()
+            .open(
+                settings,
+                new NodeAuthority.AuthorityDependencies(
+                    identity,
+                    this::view,
+                    () -> null,
+                    new ActiveProblems(),
+                    (_, _) -> CompletableFuture.failedStage(new TimeoutException()),
+                    Map::of,
+                    _ -> ApiResponse.problem(503, "no node is running"),
+                    writer ->
+                        CompletableFuture.completedStage(
+                            storedRecords.values().stream()
+                                .filter(each -> each.header().writer().equals(writer))
+                                .toList()),
+                    this::publish));
+    var address = IpAddress.parse("127.0.84.1");
+    var clusterSettings =
+        new AkkaClusterSettings(
+            address,
+            settings.clusterPort(),
+            true,
+            TlsStores.in(settings.enrollment()),
+            new TlsPeerCheck((_, _) -> true));
+    akkaCluster =
+        AkkaClusterManager.start(
+            clusterSettings, AkkaClusterTimings.defaults(), authority.component());
 
-        akkaCluster.update(List.of(address));
-        GrantAwaiter grantIssuer =
-                (_, decided) ->
-                        new GrantAwaiter.PublishedRecords(
-                                await().atMost(Duration.ofMinutes(1))
-                                        .until(() -> List.copyOf(storedRecords.values()), decided),
-                                List.of());
-        invitationIssuer =
-                new InvitationIssuer(
-                        new NodeEnrollment(state, state.path(), grantIssuer),
-                        List.of("127.0.0.1:" + port),
-                        identity.grant().ikeKey());
-    }
+    akkaCluster.update(List.of(address));
+    GrantAwaiter grantIssuer =
+        (_, decided) ->
+            new GrantAwaiter.PublishedRecords(
+                await()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> List.copyOf(storedRecords.values()), decided),
+                List.of());
+    invitationIssuer =
+        new InvitationIssuer(
+            new NodeEnrollment(state, state.path(), grantIssuer),
+            List.of("127.0.0.1:" + port),
+            identity.grant().ikeKey());
+  }
 
-    private static AuthorityDirectory enroll(Path directory, String manifests) throws IOException {
-        var random = new SecureRandom();
-        var state =
-                AuthorityDirectory.create(
-                        directory.resolve("authority"),
-                        RootKeyDirectory.create(directory.resolve("root"), random).signer(),
-                        "beijing",
-                        random);
-        AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
-        var offline =
-                new OfflineGrantAwaiter(
-                        JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
-        new NodeEnrollment(state, directory.resolve("intent"), offline)
-                .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));
-        return state;
-    }
+  private static AuthorityDirectory enroll(Path directory, String manifests) throws IOException {
+    var random = new SecureRandom();
+    var state =
+        AuthorityDirectory.create(
+            directory.resolve("authority"),
+            RootKeyDirectory.create(directory.resolve("root"), random).signer(),
+            "beijing",
+            random);
+    AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
+    var offline =
+        new OfflineGrantAwaiter(JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
+    new NodeEnrollment(state, directory.resolve("intent"), offline)
+        .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));
+    return state;
+  }
 
-    /** Returns the invitation issuer that an administrator would use on the cloud node. */
-    InvitationIssuer invitationIssuer() {
-        return invitationIssuer;
-    }
+  /** Returns the invitation issuer that an administrator would use on the cloud node. */
+  InvitationIssuer invitationIssuer() {
+    return invitationIssuer;
+  }
 
-    View view() {
-        return View.of(
-                storedRecords.values().stream()
-                        .flatMap(record -> record.decode().stream())
-                        .toList(),
-                identity.root());
-    }
+  View view() {
+    return View.of(
+        storedRecords.values().stream().flatMap(record -> record.decode().stream()).toList(),
+        identity.root());
+  }
 
-    private void publish(List<SignedRecord> records) {
-        records.forEach(record ->
-                storedRecords.merge(
-                        record.slot(),
-                        record,
-                        BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version))));
-    }
+  private void publish(List<SignedRecord> records) {
+    records.forEach(record ->
+        storedRecords.merge(
+            record.slot(),
+            record,
+            BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version))));
+  }
 
-    @Override
-    public void close() {
-        akkaCluster.close();
-        await().atMost(Duration.ofMinutes(1)).until(() -> akkaCluster.uptime().isZero());
-        authority.close();
-    }
+  @Override
+  public void close() {
+    akkaCluster.close();
+    await().atMost(Duration.ofMinutes(1)).until(() -> akkaCluster.uptime().isZero());
+    authority.close();
+  }
 }

@@ -12,35 +12,34 @@ import java.util.List;
  * launcher script.
  */
 public final class JvmCommand {
-    private JvmCommand() {}
+  private JvmCommand() {}
 
-    /** Returns the command line that runs a main class with the given arguments. */
-    public static List<String> of(String main, List<String> arguments) {
-        var command = new ArrayList<String>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(
-                List.of(
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "--sun-misc-unsafe-memory-access=allow"));
-        var dist = NodeProcess.dist();
-        if (dist != null && Files.exists(dist.resolve("selvedge.jar"))) {
-            if (Files.exists(dist.resolve("cli.jsa"))) {
-                command.add("-XX:SharedArchiveFile=" + dist + "/cli.jsa");
-            }
-            command.addAll(
-                    List.of(
-                            "-XX:+UseCompactObjectHeaders",
-                            "-Xlog:disable",
-                            "-Dselvedge.dist=" + dist,
-                            "-cp",
-                            "%1$s/edge.jar:%1$s/selvedge.jar:%1$s/dev/devtools.jar"
-                                    .formatted(dist)));
-        } else {
-            command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        }
-        command.add(main);
-        command.addAll(arguments);
-        return command;
+  /** Returns the command line that runs a main class with the given arguments. */
+  public static List<String> of(String main, List<String> arguments) {
+    var command = new ArrayList<String>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(
+        List.of(
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--sun-misc-unsafe-memory-access=allow"));
+    var dist = NodeProcess.dist();
+    if (dist != null && Files.exists(dist.resolve("selvedge.jar"))) {
+      if (Files.exists(dist.resolve("cli.jsa"))) {
+        command.add("-XX:SharedArchiveFile=" + dist + "/cli.jsa");
+      }
+      command.addAll(
+          List.of(
+              "-XX:+UseCompactObjectHeaders",
+              "-Xlog:disable",
+              "-Dselvedge.dist=" + dist,
+              "-cp",
+              "%1$s/edge.jar:%1$s/selvedge.jar:%1$s/dev/devtools.jar".formatted(dist)));
+    } else {
+      command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     }
+    command.add(main);
+    command.addAll(arguments);
+    return command;
+  }
 }

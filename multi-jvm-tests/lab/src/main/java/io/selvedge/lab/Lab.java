@@ -28,526 +28,509 @@ import org.jspecify.annotations.Nullable;
  * and in the kernel, so any process can open the lab. Not thread-safe.
  */
 public final class Lab {
-    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(20);
 
-    private final LabPaths paths;
-    private final LabTopology topology;
-    private final LabFabric fabric;
+  private final LabPaths paths;
+  private final LabTopology topology;
+  private final LabFabric fabric;
 
-    Lab(LabPaths paths, LabTopology topology, LabFabric fabric) {
-        this.paths = paths;
-        this.topology = topology;
-        this.fabric = fabric;
+  Lab(LabPaths paths, LabTopology topology, LabFabric fabric) {
+    this.paths = paths;
+    this.topology = topology;
+    this.fabric = fabric;
+  }
+
+  /** Opens a lab or one of its clusters. A lab with several clusters opens as its host. */
+  static Lab open(LabPaths selected) {
+    var paths = selected.defaultFabric();
+    var fabric = fabric(paths);
+    return new Lab(paths, LabManifests.read(paths.labDocument()).topology(), fabric);
+  }
+
+  /**
+   * Reads the fabric description of a running lab.
+   *
+   * @throws LabException if the lab is not running; the message lists the labs that are
+   */
+  static LabFabric fabric(LabPaths paths) {
+    if (!Files.exists(paths.fabric())) {
+      var others = paths.otherLabs();
+      throw new LabException(
+          ExitCode.NOT_FOUND,
+          "lab '%s' is not running; %s"
+              .formatted(
+                  paths.lab(),
+                  others.isEmpty()
+                      ? "start one with 'selvedge lab up -f examples/demo'"
+                      : "use --lab to select a running lab: " + String.join(", ", others)));
     }
+    return LabFabric.read(paths.fabric());
+  }
 
-    /** Opens a lab or one of its clusters. A lab with several clusters opens as its host. */
-    static Lab open(LabPaths selected) {
-        var paths = selected.defaultFabric();
-        var fabric = fabric(paths);
-        return new Lab(paths, LabManifests.read(paths.labDocument()).topology(), fabric);
-    }
+  public String name() {
+    return paths.lab();
+  }
 
-    /**
-     * Reads the fabric description of a running lab.
-     *
-     * @throws LabException if the lab is not running; the message lists the labs that are
-     */
-    static LabFabric fabric(LabPaths paths) {
-        if (!Files.exists(paths.fabric())) {
-            var others = paths.otherLabs();
-            throw new LabException(
-                    ExitCode.NOT_FOUND,
-                    "lab '%s' is not running; %s"
-                            .formatted(
-                                    paths.lab(),
-                                    others.isEmpty()
-                                            ? "start one with 'selvedge lab up -f examples/demo'"
-                                            : "use --lab to select a running lab: "
-                                                    + String.join(", ", others)));
-        }
-        return LabFabric.read(paths.fabric());
-    }
+  LabPaths paths() {
+    return paths;
+  }
 
-    public String name() {
-        return paths.lab();
-    }
+  /** Reopens the lab to pick up hosts that were added or removed since it was opened. */
+  public Lab reload() {
+    return open(paths);
+  }
 
-    LabPaths paths() {
-        return paths;
-    }
+  public LabStatus snapshot() {
+    return LabStatus.of(this);
+  }
 
-    /** Reopens the lab to pick up hosts that were added or removed since it was opened. */
-    public Lab reload() {
-        return open(paths);
-    }
+  /** Returns the directory that contains the lab's files. It is deleted when the lab is removed. */
+  public Path files() {
+    return paths.root();
+  }
 
-    public LabStatus snapshot() {
-        return LabStatus.of(this);
-    }
+  public LabTopology topology() {
+    return topology;
+  }
 
-    /**
-     * Returns the directory that contains the lab's files. It is deleted when the lab is removed.
-     */
-    public Path files() {
-        return paths.root();
-    }
+  public LabFabric fabric() {
+    return fabric;
+  }
 
-    public LabTopology topology() {
-        return topology;
-    }
+  /**
+   * Returns the address at the given offset in the fabric's first service CIDR, or null if there is
+   * no service CIDR.
+   */
+  public @Nullable String serviceAddress(int number) {
+    return OfflineLabEnroller.intent(paths).fabric().serviceCidrs().stream()
+        .findFirst()
+        .map(range -> range.address(number).toString())
+        .orElse(null);
+  }
 
-    public LabFabric fabric() {
-        return fabric;
-    }
+  /** Returns the manifest directory that the authority watches. */
+  public Path intentDirectory() {
+    return paths.intent();
+  }
 
-    /**
-     * Returns the address at the given offset in the fabric's first service CIDR, or null if there
-     * is no service CIDR.
-     */
-    public @Nullable String serviceAddress(int number) {
-        return OfflineLabEnroller.intent(paths).fabric().serviceCidrs().stream()
-                .findFirst()
-                .map(range -> range.address(number).toString())
-                .orElse(null);
+  /** Returns the counters of the whole network, including that of the lab's other clusters. */
+  public ClearTextCounters counters() {
+    if (paths.isCluster()) {
+      return MultiClusterLab.open(paths.whole()).counters();
     }
+    return new ClearTextCounters(paths, topology, fabric.protectedCidrs());
+  }
 
-    /** Returns the manifest directory that the authority watches. */
-    public Path intentDirectory() {
-        return paths.intent();
+  /**
+   * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site gateway
+   * ({@code box-SITE}).
+   */
+  public Netns netns(String name) {
+    boolean known =
+        topology.hasNode(name)
+            || topology.hasPod(name)
+            || name.equals(LabTopology.WAN)
+            || topology.sites().stream().anyMatch(site -> site.gatewayName().equals(name));
+    if (!known) {
+      throw new LabException(
+          ExitCode.NOT_FOUND,
+          ("'%s' not found in this lab; nodes: %s, pods: %s, WAN router:"
+                  + " wan, site gateways: %s")
+              .formatted(
+                  name,
+                  topology.nodeNames(),
+                  topology.pods().stream().map(LabTopology.Pod::name).toList(),
+                  topology.sites().stream().map(LabTopology.Site::gatewayName).toList()));
     }
+    return paths.netns(name);
+  }
 
-    /** Returns the counters of the whole network, including that of the lab's other clusters. */
-    public ClearTextCounters counters() {
-        if (paths.isCluster()) {
-            return MultiClusterLab.open(paths.whole()).counters();
-        }
-        return new ClearTextCounters(paths, topology, fabric.protectedCidrs());
-    }
+  /** Unplugs a node, kills its processes and deletes its namespaces and those of its pods. */
+  void powerOff(LabTopology.Node node) {
+    var name = node.name();
+    var namespaces = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
+    topology.podsOf(name).forEach(pod -> namespaces.add(paths.netns(pod.name())));
+    new LabNetwork(paths, topology).detach(node);
+    LabNetwork.destroy(namespaces);
+  }
 
-    /**
-     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site
-     * gateway ({@code box-SITE}).
-     */
-    public Netns netns(String name) {
-        boolean known =
-                topology.hasNode(name)
-                        || topology.hasPod(name)
-                        || name.equals(LabTopology.WAN)
-                        || topology.sites().stream()
-                                .anyMatch(site -> site.gatewayName().equals(name));
-        if (!known) {
-            throw new LabException(
-                    ExitCode.NOT_FOUND,
-                    ("'%s' not found in this lab; nodes: %s, pods: %s, WAN router:"
-                                    + " wan, site gateways: %s")
-                            .formatted(
-                                    name,
-                                    topology.nodeNames(),
-                                    topology.pods().stream().map(LabTopology.Pod::name).toList(),
-                                    topology.sites().stream()
-                                            .map(LabTopology.Site::gatewayName)
-                                            .toList()));
-        }
-        return paths.netns(name);
+  public String podAddress(String pod) {
+    var address = new LabPods(paths).address(pod);
+    if (address.isEmpty()) {
+      throw new LabException(
+          "pod %s has no IP address; check the node log %s"
+              .formatted(pod, paths.log(topology.pod(pod).node())));
     }
+    return address;
+  }
 
-    /** Unplugs a node, kills its processes and deletes its namespaces and those of its pods. */
-    void powerOff(LabTopology.Node node) {
-        var name = node.name();
-        var namespaces = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
-        topology.podsOf(name).forEach(pod -> namespaces.add(paths.netns(pod.name())));
-        new LabNetwork(paths, topology).detach(node);
-        LabNetwork.destroy(namespaces);
-    }
+  /**
+   * Returns the IP address of each pod, keyed by pod name. The value is empty for a pod without an
+   * address.
+   */
+  SortedMap<String, String> podAddresses() {
+    var pods = new LabPods(paths);
+    var addresses = new TreeMap<String, String>();
+    topology.pods().forEach(pod -> addresses.put(pod.name(), pods.address(pod.name())));
+    return addresses;
+  }
 
-    public String podAddress(String pod) {
-        var address = new LabPods(paths).address(pod);
-        if (address.isEmpty()) {
-            throw new LabException(
-                    "pod %s has no IP address; check the node log %s"
-                            .formatted(pod, paths.log(topology.pod(pod).node())));
-        }
-        return address;
-    }
+  /** Returns the IP addresses of a pod, with IPv4 first. */
+  public List<String> podAddresses(String pod) {
+    return new LabPods(paths).addresses(pod);
+  }
 
-    /**
-     * Returns the IP address of each pod, keyed by pod name. The value is empty for a pod without
-     * an address.
-     */
-    SortedMap<String, String> podAddresses() {
-        var pods = new LabPods(paths);
-        var addresses = new TreeMap<String, String>();
-        topology.pods().forEach(pod -> addresses.put(pod.name(), pods.address(pod.name())));
-        return addresses;
-    }
+  /** Returns the operations that add, label and remove pods, and that inform the authority. */
+  public LabPodEditor podEditor() {
+    return new LabPodEditor(paths, this);
+  }
 
-    /** Returns the IP addresses of a pod, with IPv4 first. */
-    public List<String> podAddresses(String pod) {
-        return new LabPods(paths).addresses(pod);
+  /** Replaces the lab's topology file, and returns the lab with that topology. */
+  Lab save(LabTopology updated) {
+    try {
+      AtomicFile.write(paths.labDocument(), LabManifestParser.text(paths.lab(), updated));
+    } catch (IOException e) {
+      throw new LabException("failed to write " + paths.labDocument(), e);
     }
+    return new Lab(paths, updated, fabric);
+  }
 
-    /** Returns the operations that add, label and remove pods, and that inform the authority. */
-    public LabPodEditor podEditor() {
-        return new LabPodEditor(paths, this);
-    }
+  /** Returns the faults that can be injected into the kubelet of a host. */
+  public KubeletFaults kubelet(String node) {
+    return new KubeletFaults(paths, this, node);
+  }
 
-    /** Replaces the lab's topology file, and returns the lab with that topology. */
-    Lab save(LabTopology updated) {
-        try {
-            AtomicFile.write(paths.labDocument(), LabManifestParser.text(paths.lab(), updated));
-        } catch (IOException e) {
-            throw new LabException("failed to write " + paths.labDocument(), e);
-        }
-        return new Lab(paths, updated, fabric);
-    }
+  public LabLinks links() {
+    return new LabLinks(paths, topology);
+  }
 
-    /** Returns the faults that can be injected into the kubelet of a host. */
-    public KubeletFaults kubelet(String node) {
-        return new KubeletFaults(paths, this, node);
-    }
+  /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
+  public LabFaultInjector faultInjector() {
+    return new LabFaultInjector(paths, this);
+  }
 
-    public LabLinks links() {
-        return new LabLinks(paths, topology);
+  /**
+   * Returns the status of each node, keyed by node name. The value is null for a node that does not
+   * respond.
+   */
+  public Map<String, @Nullable NodeStatusReply> statuses() {
+    var all = new LinkedHashMap<String, @Nullable NodeStatusReply>();
+    for (var node : topology.nodes()) {
+      all.put(node.name(), status(node.name()));
     }
+    return all;
+  }
 
-    /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
-    public LabFaultInjector faultInjector() {
-        return new LabFaultInjector(paths, this);
+  /** Returns the status of a node, or null if the node does not respond. */
+  public @Nullable NodeStatusReply status(String node) {
+    try {
+      return new NodeStatusClient(paths.socket(node)).status();
+    } catch (IOException down) {
+      return null;
     }
+  }
 
-    /**
-     * Returns the status of each node, keyed by node name. The value is null for a node that does
-     * not respond.
-     */
-    public Map<String, @Nullable NodeStatusReply> statuses() {
-        var all = new LinkedHashMap<String, @Nullable NodeStatusReply>();
-        for (var node : topology.nodes()) {
-            all.put(node.name(), status(node.name()));
-        }
-        return all;
+  /**
+   * Waits until a starting or busy node responds, and returns its status.
+   *
+   * @throws LabException on timeout; the message includes the last lines of the node's log
+   */
+  NodeStatusReply awaitStatus(String node, Duration timeout) {
+    var latest = new AtomicReference<@Nullable NodeStatusReply>();
+    Await.until(timeout, () -> latest.updateAndGet(_ -> status(node)) != null);
+    var status = latest.get();
+    if (status == null) {
+      throw new LabException(
+          "%s did not respond within %d s; last log lines:%n%s"
+              .formatted(node, timeout.toSeconds(), String.join("\n", process(node).logTail(12))));
     }
+    return status;
+  }
 
-    /** Returns the status of a node, or null if the node does not respond. */
-    public @Nullable NodeStatusReply status(String node) {
-        try {
-            return new NodeStatusClient(paths.socket(node)).status();
-        } catch (IOException down) {
-            return null;
-        }
-    }
+  /**
+   * Returns the status of a running node, waiting up to 20 seconds because the host may be
+   * overloaded.
+   */
+  public NodeStatusReply requireStatus(String node) {
+    return awaitStatus(node, STATUS_TIMEOUT);
+  }
 
-    /**
-     * Waits until a starting or busy node responds, and returns its status.
-     *
-     * @throws LabException on timeout; the message includes the last lines of the node's log
-     */
-    NodeStatusReply awaitStatus(String node, Duration timeout) {
-        var latest = new AtomicReference<@Nullable NodeStatusReply>();
-        Await.until(timeout, () -> latest.updateAndGet(_ -> status(node)) != null);
-        var status = latest.get();
-        if (status == null) {
-            throw new LabException(
-                    "%s did not respond within %d s; last log lines:%n%s"
-                            .formatted(
-                                    node,
-                                    timeout.toSeconds(),
-                                    String.join("\n", process(node).logTail(12))));
-        }
-        return status;
-    }
+  public NodeProcess process(String node) {
+    return new NodeProcess(paths, host(node).name());
+  }
 
-    /**
-     * Returns the status of a running node, waiting up to 20 seconds because the host may be
-     * overloaded.
-     */
-    public NodeStatusReply requireStatus(String node) {
-        return awaitStatus(node, STATUS_TIMEOUT);
+  LabTopology.Node host(String name) {
+    if (!topology.hasNode(name)) {
+      throw new LabException(
+          ExitCode.NOT_FOUND,
+          "node '%s' not found; available nodes: %s".formatted(name, topology.nodeNames()));
     }
+    return topology.node(name);
+  }
 
-    public NodeProcess process(String node) {
-        return new NodeProcess(paths, host(node).name());
+  public SortedSet<NetworkPartition> cuts() {
+    try {
+      var cuts = new TreeSet<NetworkPartition>();
+      if (Files.exists(paths.cuts())) {
+        Files.readAllLines(paths.cuts()).forEach(line -> cuts.add(NetworkPartition.parse(line)));
+      }
+      return cuts;
+    } catch (IOException unreadable) {
+      throw new LabException("failed to read " + paths.cuts(), unreadable);
     }
+  }
 
-    LabTopology.Node host(String name) {
-        if (!topology.hasNode(name)) {
-            throw new LabException(
-                    ExitCode.NOT_FOUND,
-                    "node '%s' not found; available nodes: %s"
-                            .formatted(name, topology.nodeNames()));
-        }
-        return topology.node(name);
+  /**
+   * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is
+   * called. In a lab with several clusters, a cut can also name a cluster, or a node or site of any
+   * cluster as {@code CLUSTER-NAME}.
+   *
+   * @throws LabException if the cut refers to an unknown node or site
+   */
+  public void cut(NetworkPartition cut) {
+    var qualified = qualify(cut);
+    if (paths.isCluster()) {
+      MultiClusterLab.open(paths.whole()).check(qualified);
+    } else {
+      NetworkPartitionRules.check(topology, cut);
     }
+    var cuts = new TreeSet<>(cuts());
+    cuts.add(qualified);
+    apply(cuts);
+  }
 
-    public SortedSet<NetworkPartition> cuts() {
-        try {
-            var cuts = new TreeSet<NetworkPartition>();
-            if (Files.exists(paths.cuts())) {
-                Files.readAllLines(paths.cuts())
-                        .forEach(line -> cuts.add(NetworkPartition.parse(line)));
-            }
-            return cuts;
-        } catch (IOException unreadable) {
-            throw new LabException("failed to read " + paths.cuts(), unreadable);
-        }
-    }
+  private NetworkPartition qualify(NetworkPartition cut) {
+    var b = cut.b();
+    return NetworkPartition.of(qualify(cut.a()), b == null ? null : qualify(b));
+  }
 
-    /**
-     * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is
-     * called. In a lab with several clusters, a cut can also name a cluster, or a node or site of
-     * any cluster as {@code CLUSTER-NAME}.
-     *
-     * @throws LabException if the cut refers to an unknown node or site
-     */
-    public void cut(NetworkPartition cut) {
-        var qualified = qualify(cut);
-        if (paths.isCluster()) {
-            MultiClusterLab.open(paths.whole()).check(qualified);
-        } else {
-            NetworkPartitionRules.check(topology, cut);
-        }
-        var cuts = new TreeSet<>(cuts());
-        cuts.add(qualified);
-        apply(cuts);
-    }
+  private String qualify(String name) {
+    return topology.hasNode(name) || topology.hasSite(name) ? paths.qualify(name) : name;
+  }
 
-    private NetworkPartition qualify(NetworkPartition cut) {
-        var b = cut.b();
-        return NetworkPartition.of(qualify(cut.a()), b == null ? null : qualify(b));
+  /**
+   * Removes a network cut.
+   *
+   * @throws LabException if the cut is not active
+   */
+  public void heal(NetworkPartition cut) {
+    var cuts = new TreeSet<>(cuts());
+    if (!cuts.remove(qualify(cut))) {
+      throw new LabException(
+          ExitCode.NOT_FOUND, "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
     }
+    apply(cuts);
+  }
 
-    private String qualify(String name) {
-        return topology.hasNode(name) || topology.hasSite(name) ? paths.qualify(name) : name;
-    }
+  public void healAll() {
+    apply(new TreeSet<>());
+  }
 
-    /**
-     * Removes a network cut.
-     *
-     * @throws LabException if the cut is not active
-     */
-    public void heal(NetworkPartition cut) {
-        var cuts = new TreeSet<>(cuts());
-        if (!cuts.remove(qualify(cut))) {
-            throw new LabException(
-                    ExitCode.NOT_FOUND,
-                    "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
-        }
-        apply(cuts);
+  /**
+   * Saves the set of simulated network partitions (cuts) to a file and then installs their nftables
+   * rules. If the process crashes in between, the next call installs the rules for all saved cuts.
+   */
+  private void apply(SortedSet<NetworkPartition> cuts) {
+    try {
+      Files.write(paths.cuts(), cuts.stream().map(NetworkPartition::toString).toList());
+    } catch (IOException e) {
+      throw new LabException("failed to write " + paths.cuts(), e);
     }
+    if (paths.isCluster()) {
+      MultiClusterLab.open(paths.whole()).applyCuts(cuts);
+    } else {
+      new LabNetwork(paths, topology).applyCuts(List.copyOf(cuts));
+    }
+  }
 
-    public void healAll() {
-        apply(new TreeSet<>());
+  /**
+   * Returns the nodes that are not healthy, each with the reason. A node is healthy if its pods
+   * reach all allowed peers and its records are in sync.
+   */
+  public Map<String, String> unhealthyNodes() {
+    var reasons = new TreeMap<String, String>();
+    for (var node : topology.nodes()) {
+      var status = status(node.name());
+      if (status == null) {
+        var running = process(node.name()).pid().isPresent();
+        reasons.put(node.name(), running ? "is not responding yet" : "has no running JVM");
+      } else if (!status.isHealthy()) {
+        reasons.put(node.name(), status.describeHealth());
+      }
     }
+    return reasons;
+  }
 
-    /**
-     * Saves the set of simulated network partitions (cuts) to a file and then installs their
-     * nftables rules. If the process crashes in between, the next call installs the rules for all
-     * saved cuts.
-     */
-    private void apply(SortedSet<NetworkPartition> cuts) {
-        try {
-            Files.write(paths.cuts(), cuts.stream().map(NetworkPartition::toString).toList());
-        } catch (IOException e) {
-            throw new LabException("failed to write " + paths.cuts(), e);
-        }
-        if (paths.isCluster()) {
-            MultiClusterLab.open(paths.whole()).applyCuts(cuts);
-        } else {
-            new LabNetwork(paths, topology).applyCuts(List.copyOf(cuts));
-        }
-    }
+  /** Waits until all nodes are healthy, and returns false if the timeout expires first. */
+  public boolean awaitHealthy(Duration timeout) {
+    return Await.until(timeout, () -> unhealthyNodes().isEmpty());
+  }
 
-    /**
-     * Returns the nodes that are not healthy, each with the reason. A node is healthy if its pods
-     * reach all allowed peers and its records are in sync.
-     */
-    public Map<String, String> unhealthyNodes() {
-        var reasons = new TreeMap<String, String>();
-        for (var node : topology.nodes()) {
-            var status = status(node.name());
-            if (status == null) {
-                var running = process(node.name()).pid().isPresent();
-                reasons.put(node.name(), running ? "is not responding yet" : "has no running JVM");
-            } else if (!status.isHealthy()) {
-                reasons.put(node.name(), status.describeHealth());
-            }
-        }
-        return reasons;
-    }
+  /**
+   * Copies manifests into the directory that the authority watches. Does not check whether the
+   * authority accepts them.
+   */
+  public void applyManifests(Path path) {
+    checkManifests(path).copyInto(paths.intent(), List.of());
+  }
 
-    /** Waits until all nodes are healthy, and returns false if the timeout expires first. */
-    public boolean awaitHealthy(Duration timeout) {
-        return Await.until(timeout, () -> unhealthyNodes().isEmpty());
+  /**
+   * Applies manifests to the lab's API server, or writes them to a file in the manifest directory
+   * if the lab has no API server. Does not wait for the nodes.
+   */
+  public void applyManifest(String fileName, String text) {
+    if (hasKubernetes()) {
+      ProcessRunner.runOrThrow(kubectl(List.of("apply", "-f", "-")), text);
+      return;
     }
+    try {
+      AtomicFile.write(paths.intent().resolve(fileName), text);
+    } catch (IOException e) {
+      throw new LabException("failed to write the manifest " + fileName, e);
+    }
+  }
 
-    /**
-     * Copies manifests into the directory that the authority watches. Does not check whether the
-     * authority accepts them.
-     */
-    public void applyManifests(Path path) {
-        checkManifests(path).copyInto(paths.intent(), List.of());
+  /** Deletes the objects that {@link #applyManifest} created from the same arguments. */
+  public void deleteManifest(String fileName, String text) {
+    if (hasKubernetes()) {
+      ProcessRunner.runOrThrow(kubectl(List.of("delete", "-f", "-")), text);
+    } else {
+      delete(paths.intent().resolve(fileName));
     }
+  }
 
-    /**
-     * Applies manifests to the lab's API server, or writes them to a file in the manifest directory
-     * if the lab has no API server. Does not wait for the nodes.
-     */
-    public void applyManifest(String fileName, String text) {
-        if (hasKubernetes()) {
-            ProcessRunner.runOrThrow(kubectl(List.of("apply", "-f", "-")), text);
-            return;
-        }
-        try {
-            AtomicFile.write(paths.intent().resolve(fileName), text);
-        } catch (IOException e) {
-            throw new LabException("failed to write the manifest " + fileName, e);
-        }
+  /**
+   * Reads manifests and checks that they fit this lab: they must not contain a Lab document, and
+   * every Node must have a lab host.
+   */
+  LabManifests checkManifests(Path path) {
+    var manifests = LabManifests.read(path);
+    if (!manifests.names("Lab").isEmpty()) {
+      throw new LabException(
+          "the manifests contain a Lab document, but the sites and pods"
+              + " of a running lab cannot be changed; run 'selvedge lab down'"
+              + " and then 'selvedge lab up'");
     }
+    for (var node : manifests.names("Node")) {
+      if (!topology.hasNode(node)) {
+        throw new LabException(
+            ExitCode.NOT_FOUND,
+            ("node '%s' has no host in this lab; create one with"
+                    + " 'selvedge lab add %s --site SITE'")
+                .formatted(node, node));
+      }
+    }
+    return manifests;
+  }
 
-    /** Deletes the objects that {@link #applyManifest} created from the same arguments. */
-    public void deleteManifest(String fileName, String text) {
-        if (hasKubernetes()) {
-            ProcessRunner.runOrThrow(kubectl(List.of("delete", "-f", "-")), text);
-        } else {
-            delete(paths.intent().resolve(fileName));
-        }
-    }
+  /** Returns the location from which the lab's authority reads its manifests. */
+  LocalAuthorityPaths manifests() {
+    return LocalAuthorityPaths.of(paths.config(fabric.authority()));
+  }
 
-    /**
-     * Reads manifests and checks that they fit this lab: they must not contain a Lab document, and
-     * every Node must have a lab host.
-     */
-    LabManifests checkManifests(Path path) {
-        var manifests = LabManifests.read(path);
-        if (!manifests.names("Lab").isEmpty()) {
-            throw new LabException(
-                    "the manifests contain a Lab document, but the sites and pods"
-                            + " of a running lab cannot be changed; run 'selvedge lab down'"
-                            + " and then 'selvedge lab up'");
-        }
-        for (var node : manifests.names("Node")) {
-            if (!topology.hasNode(node)) {
-                throw new LabException(
-                        ExitCode.NOT_FOUND,
-                        ("node '%s' has no host in this lab; create one with"
-                                        + " 'selvedge lab add %s --site SITE'")
-                                .formatted(node, node));
-            }
-        }
-        return manifests;
-    }
+  /**
+   * Returns the command line that runs kubectl against the lab's API server as cluster
+   * administrator.
+   */
+  public List<String> kubectl(List<String> arguments) {
+    return LabKubernetes.of(paths, fabric).kubectl(arguments);
+  }
 
-    /** Returns the location from which the lab's authority reads its manifests. */
-    LocalAuthorityPaths manifests() {
-        return LocalAuthorityPaths.of(paths.config(fabric.authority()));
-    }
+  /** Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails. */
+  public String runKubectl(String... arguments) {
+    return ProcessRunner.runOrThrow(kubectl(List.of(arguments)), "");
+  }
 
-    /**
-     * Returns the command line that runs kubectl against the lab's API server as cluster
-     * administrator.
-     */
-    public List<String> kubectl(List<String> arguments) {
-        return LabKubernetes.of(paths, fabric).kubectl(arguments);
-    }
+  /**
+   * Returns the command line that runs a bash command in the working directory of {@link
+   * HelmInstaller}, with the lab's kubectl, helm and selvedge on the path.
+   */
+  public List<String> shellCommand(String line) {
+    return new HelmInstaller(paths, this).shellCommand(line);
+  }
 
-    /**
-     * Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails.
-     */
-    public String runKubectl(String... arguments) {
-        return ProcessRunner.runOrThrow(kubectl(List.of(arguments)), "");
-    }
+  /**
+   * Writes an administrator kubeconfig that reaches the lab's API server from any lab host, and
+   * returns its path.
+   */
+  public Path kubeconfig() throws IOException {
+    var adminConfig = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
+    return Files.writeString(
+        paths.kubernetes().resolve("afar.kubeconfig"),
+        adminConfig.replace(
+            "server: \"https://127.0.0.1",
+            "tls-server-name: localhost, server: \"https://" + host(fabric.authority()).address()));
+  }
 
-    /**
-     * Returns the command line that runs a bash command in the working directory of {@link
-     * HelmInstaller}, with the lab's kubectl, helm and selvedge on the path.
-     */
-    public List<String> shellCommand(String line) {
-        return new HelmInstaller(paths, this).shellCommand(line);
-    }
+  public boolean hasKubernetes() {
+    return Files.exists(paths.kubernetes());
+  }
 
-    /**
-     * Writes an administrator kubeconfig that reaches the lab's API server from any lab host, and
-     * returns its path.
-     */
-    public Path kubeconfig() throws IOException {
-        var adminConfig = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
-        return Files.writeString(
-                paths.kubernetes().resolve("afar.kubeconfig"),
-                adminConfig.replace(
-                        "server: \"https://127.0.0.1",
-                        "tls-server-name: localhost, server: \"https://"
-                                + host(fabric.authority()).address()));
+  /**
+   * Prevents the authority from reading the manifests, by killing the API server or by renaming the
+   * manifest directory.
+   */
+  public void disableIntentSource() {
+    try {
+      if (hasKubernetes()) {
+        LabKubernetes.of(paths, fabric).kill();
+      } else {
+        Files.move(paths.intent(), movedIntentPath(), StandardCopyOption.ATOMIC_MOVE);
+      }
+    } catch (IOException failed) {
+      throw new LabException("failed to make the manifests unavailable: " + failed, failed);
     }
+  }
 
-    public boolean hasKubernetes() {
-        return Files.exists(paths.kubernetes());
+  /**
+   * Lets the authority read the manifests again after {@link #disableIntentSource}, by restarting
+   * the API server or by restoring the manifest directory. Does not wait for the API server, which
+   * needs a few seconds to start.
+   */
+  public void restoreIntentSource() {
+    try {
+      if (hasKubernetes()) {
+        LabKubernetes.of(paths, fabric).start();
+      } else {
+        Files.move(movedIntentPath(), paths.intent(), StandardCopyOption.ATOMIC_MOVE);
+      }
+    } catch (IOException failed) {
+      throw new LabException("failed to make the manifests available again: " + failed, failed);
     }
+  }
 
-    /**
-     * Prevents the authority from reading the manifests, by killing the API server or by renaming
-     * the manifest directory.
-     */
-    public void disableIntentSource() {
-        try {
-            if (hasKubernetes()) {
-                LabKubernetes.of(paths, fabric).kill();
-            } else {
-                Files.move(paths.intent(), movedIntentPath(), StandardCopyOption.ATOMIC_MOVE);
-            }
-        } catch (IOException failed) {
-            throw new LabException("failed to make the manifests unavailable: " + failed, failed);
-        }
-    }
+  private Path movedIntentPath() {
+    return paths.intent().resolveSibling(paths.intent().getFileName() + ".away");
+  }
 
-    /**
-     * Lets the authority read the manifests again after {@link #disableIntentSource}, by restarting
-     * the API server or by restoring the manifest directory. Does not wait for the API server,
-     * which needs a few seconds to start.
-     */
-    public void restoreIntentSource() {
-        try {
-            if (hasKubernetes()) {
-                LabKubernetes.of(paths, fabric).start();
-            } else {
-                Files.move(movedIntentPath(), paths.intent(), StandardCopyOption.ATOMIC_MOVE);
-            }
-        } catch (IOException failed) {
-            throw new LabException(
-                    "failed to make the manifests available again: " + failed, failed);
-        }
+  /**
+   * Kills all processes of a lab and removes its namespaces and files, even if the lab is only
+   * partly built. Idempotent.
+   */
+  static void down(LabPaths paths) {
+    if (paths.isCluster()) {
+      throw new LabException(
+          ExitCode.USAGE,
+          ("'%s' names one cluster, which cannot be removed alone; to remove the whole"
+                  + " lab, run 'selvedge lab down --lab %s'")
+              .formatted(paths.lab(), paths.whole().lab()));
     }
+    LabNetwork.down(paths);
+    LabKubelets.cleanUp(paths);
+    delete(paths.root());
+  }
 
-    private Path movedIntentPath() {
-        return paths.intent().resolveSibling(paths.intent().getFileName() + ".away");
+  /** Deletes a directory recursively. Does nothing if the directory does not exist. */
+  public static void delete(Path directory) {
+    if (!Files.exists(directory)) {
+      return;
     }
-
-    /**
-     * Kills all processes of a lab and removes its namespaces and files, even if the lab is only
-     * partly built. Idempotent.
-     */
-    static void down(LabPaths paths) {
-        if (paths.isCluster()) {
-            throw new LabException(
-                    ExitCode.USAGE,
-                    ("'%s' names one cluster, which cannot be removed alone; to remove the whole"
-                                    + " lab, run 'selvedge lab down --lab %s'")
-                            .formatted(paths.lab(), paths.whole().lab()));
-        }
-        LabNetwork.down(paths);
-        LabKubelets.cleanUp(paths);
-        delete(paths.root());
+    try (var files = Files.walk(directory)) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException e) {
+      throw new LabException("failed to remove " + directory + ": " + e, e);
     }
-
-    /** Deletes a directory recursively. Does nothing if the directory does not exist. */
-    public static void delete(Path directory) {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (var files = Files.walk(directory)) {
-            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        } catch (IOException e) {
-            throw new LabException("failed to remove " + directory + ": " + e, e);
-        }
-    }
+  }
 }

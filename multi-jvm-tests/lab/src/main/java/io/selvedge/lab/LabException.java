@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
  * step.
  */
 public final class LabException extends CommandException {
-    public LabException(String message) {
-        this(message, null);
-    }
+  public LabException(String message) {
+    this(message, null);
+  }
 
-    public LabException(ExitCode code, String message) {
-        super(code, message);
-    }
+  public LabException(ExitCode code, String message) {
+    super(code, message);
+  }
 
-    public LabException(String message, @Nullable Throwable cause) {
-        super(ExitCode.FAILED, message, cause);
-    }
+  public LabException(String message, @Nullable Throwable cause) {
+    super(ExitCode.FAILED, message, cause);
+  }
 }

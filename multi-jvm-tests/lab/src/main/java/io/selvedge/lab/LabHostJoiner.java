@@ -14,62 +14,60 @@ import java.util.List;
  * which generates its own keys.
  */
 record LabHostJoiner(LabPaths paths, String authority, String name) {
-    private static final String MAIN = "io.selvedge.cli.Selvedge";
-    private static final String JOIN_PREFIX = "selvedge join ";
+  private static final String MAIN = "io.selvedge.cli.Selvedge";
+  private static final String JOIN_PREFIX = "selvedge join ";
 
-    /**
-     * Invites and joins the host, and returns the first line of the output of {@code selvedge
-     * join}.
-     */
-    String join() {
-        var settings = paths.config(authority).toString();
-        var command =
-                selvedge(paths.netns(authority), List.of("invite", name, "--config", settings));
-        try {
-            var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
-            try (var output = invite.inputReader(StandardCharsets.UTF_8)) {
-                var joined = runJoin(invitation(output));
-                // Wait until the invite command reports that the node has joined. The command would
-                // keep running for other nodes, so it is stopped below.
-                var _ = output.lines().anyMatch(line -> line.startsWith(name + " joined"));
-                return joined;
-            } finally {
-                invite.destroy();
-            }
-        } catch (IOException failed) {
-            throw new LabException("failed to invite %s: %s".formatted(name, failed), failed);
-        }
+  /**
+   * Invites and joins the host, and returns the first line of the output of {@code selvedge join}.
+   */
+  String join() {
+    var settings = paths.config(authority).toString();
+    var command = selvedge(paths.netns(authority), List.of("invite", name, "--config", settings));
+    try {
+      var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
+      try (var output = invite.inputReader(StandardCharsets.UTF_8)) {
+        var joined = runJoin(invitation(output));
+        // Wait until the invite command reports that the node has joined. The command would
+        // keep running for other nodes, so it is stopped below.
+        var _ = output.lines().anyMatch(line -> line.startsWith(name + " joined"));
+        return joined;
+      } finally {
+        invite.destroy();
+      }
+    } catch (IOException failed) {
+      throw new LabException("failed to invite %s: %s".formatted(name, failed), failed);
     }
+  }
 
-    private String invitation(BufferedReader invite) throws IOException {
-        var output = new ArrayList<String>();
-        for (var line = invite.readLine(); line != null; line = invite.readLine()) {
-            if (line.strip().startsWith(JOIN_PREFIX)) {
-                return line.strip().substring(JOIN_PREFIX.length());
-            }
-            output.add(line);
-        }
-        throw new LabException(
-                "'selvedge invite' printed no invitation for %s: %s"
-                        .formatted(name, String.join("\n", output)));
+  private String invitation(BufferedReader invite) throws IOException {
+    var output = new ArrayList<String>();
+    for (var line = invite.readLine(); line != null; line = invite.readLine()) {
+      if (line.strip().startsWith(JOIN_PREFIX)) {
+        return line.strip().substring(JOIN_PREFIX.length());
+      }
+      output.add(line);
     }
+    throw new LabException(
+        "'selvedge invite' printed no invitation for %s: %s"
+            .formatted(name, String.join("\n", output)));
+  }
 
-    private String runJoin(String invitation) {
-        var directory = paths.enrollment(name).toString();
-        var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", directory));
-        var joined = ProcessRunner.run(command, invitation);
-        if (joined.code() != 0) {
-            throw new LabException(
-                    "%s failed to join: %s".formatted(name, (joined.err() + joined.out()).strip()));
-        }
-        return joined.out().lines().findFirst().orElse("");
+  private String runJoin(String invitation) {
+    var directory = paths.enrollment(name).toString();
+    var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", directory));
+    var joined = ProcessRunner.run(command, invitation);
+    if (joined.code() != 0) {
+      throw new LabException(
+          "%s failed to join: %s".formatted(name, (joined.err() + joined.out()).strip()));
     }
+    return joined.out().lines().findFirst().orElse("");
+  }
 
-    /**
-     * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the
-     * same way as the launcher script.
-     */
-    static List<String> selvedge(Netns netns, List<String> arguments) {
-        return netns.enter(JvmCommand.of(MAIN, arguments));
-    }
+  /**
+   * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the same
+   * way as the launcher script.
+   */
+  static List<String> selvedge(Netns netns, List<String> arguments) {
+    return netns.enter(JvmCommand.of(MAIN, arguments));
+  }
 }

@@ -21,132 +21,116 @@ import org.jspecify.annotations.Nullable;
  */
 record LabKubelets(LabPaths paths, Lab lab) {
 
-    private static final Map<String, String> DEFAULT_LABELS = Map.of("app", "lab");
-    private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
+  private static final Map<String, String> DEFAULT_LABELS = Map.of("app", "lab");
+  private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
 
-    /** Returns whether the lab runs real kubelets. */
-    static boolean isEnabled(LabPaths paths) {
-        return Files.exists(paths.root().resolve("images.tar"));
-    }
+  /** Returns whether the lab runs real kubelets. */
+  static boolean isEnabled(LabPaths paths) {
+    return Files.exists(paths.root().resolve("images.tar"));
+  }
 
-    /**
-     * Boots all hosts, and waits until they have loaded the container images and their kubelets
-     * have reported to the API server. Selvedge is not yet installed on any host.
-     */
-    void up() throws IOException {
-        ProcessRunner.runOrThrow(script(), "image", paths.root().toString());
-        var kubernetes = LabKubernetes.of(paths, lab.fabric());
-        kubernetes.prepareForKubelets(lab);
-        for (var node : lab.fabric().members().keySet()) {
-            List.of(paths.enrollment(node), paths.data(node), paths.authority(node))
-                    .forEach(Lab::delete);
-            boot(node);
-        }
-        kubernetes.awaitKubelets();
+  /**
+   * Boots all hosts, and waits until they have loaded the container images and their kubelets have
+   * reported to the API server. Selvedge is not yet installed on any host.
+   */
+  void up() throws IOException {
+    ProcessRunner.runOrThrow(script(), "image", paths.root().toString());
+    var kubernetes = LabKubernetes.of(paths, lab.fabric());
+    kubernetes.prepareForKubelets(lab);
+    for (var node : lab.fabric().members().keySet()) {
+      List.of(paths.enrollment(node), paths.data(node), paths.authority(node)).forEach(Lab::delete);
+      boot(node);
     }
+    kubernetes.awaitKubelets();
+  }
 
-    /**
-     * Starts containerd and the kubelet of a lab host, without waiting for them to become ready.
-     */
-    void boot(String node) throws IOException {
-        var command =
-                List.of(
-                        "setsid",
-                        "unshare",
-                        "--mount",
-                        "--pid",
-                        "--uts",
-                        "--fork",
-                        "--kill-child",
-                        "--mount-proc",
-                        script(),
-                        "up",
-                        paths.root().toString(),
-                        node,
-                        lab.host(node).address().toString(),
-                        LabKubernetes.programs(paths, "kubelet").path("kubelet"));
-        new ProcessBuilder(paths.netns(node).enter(command))
-                .redirectInput(new File("/dev/null"))
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(paths.log(node).toFile()))
-                .redirectErrorStream(true)
-                .start();
-    }
+  /** Starts containerd and the kubelet of a lab host, without waiting for them to become ready. */
+  void boot(String node) throws IOException {
+    var command =
+        List.of(
+            "setsid",
+            "unshare",
+            "--mount",
+            "--pid",
+            "--uts",
+            "--fork",
+            "--kill-child",
+            "--mount-proc",
+            script(),
+            "up",
+            paths.root().toString(),
+            node,
+            lab.host(node).address().toString(),
+            LabKubernetes.programs(paths, "kubelet").path("kubelet"));
+    new ProcessBuilder(paths.netns(node).enter(command))
+        .redirectInput(new File("/dev/null"))
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(paths.log(node).toFile()))
+        .redirectErrorStream(true)
+        .start();
+  }
 
-    /**
-     * Starts the lab's test pods through the kubelets, and registers each pod's network namespace
-     * under the name that the lab uses for it.
-     */
-    void pods(Duration timeout) {
-        for (var pod : lab.topology().pods()) {
-            new LabPodManifests(paths)
-                    .apply(lab, pod.labels().isEmpty() ? pod.withLabels(DEFAULT_LABELS) : pod);
-        }
-        for (var pod : lab.topology().pods()) {
-            var netns = paths.netns(pod.name()).name();
-            if (!Await.until(timeout, () -> processOf(netns).isPresent())) {
-                throw new LabException(
-                        "pod %s is not running after %d s%n%s%s"
-                                .formatted(
-                                        pod.name(),
-                                        timeout.toSeconds(),
-                                        ProcessRunner.run(
-                                                        lab.kubectl(
-                                                                List.of(
-                                                                        "get",
-                                                                        "events",
-                                                                        "-A",
-                                                                        "--field-selector=type=Warning")),
-                                                        "")
-                                                .out(),
-                                        LabBuilder.unhealthyNodeLogs(lab)));
-            }
-            ProcessRunner.runOrThrow(
-                    "ip",
-                    "netns",
-                    "attach",
-                    netns,
-                    Long.toString(processOf(netns).orElseThrow().pid()));
-            new LabPods(paths).startServers(pod.name());
-        }
+  /**
+   * Starts the lab's test pods through the kubelets, and registers each pod's network namespace
+   * under the name that the lab uses for it.
+   */
+  void pods(Duration timeout) {
+    for (var pod : lab.topology().pods()) {
+      new LabPodManifests(paths)
+          .apply(lab, pod.labels().isEmpty() ? pod.withLabels(DEFAULT_LABELS) : pod);
     }
+    for (var pod : lab.topology().pods()) {
+      var netns = paths.netns(pod.name()).name();
+      if (!Await.until(timeout, () -> processOf(netns).isPresent())) {
+        throw new LabException(
+            "pod %s is not running after %d s%n%s%s"
+                .formatted(
+                    pod.name(),
+                    timeout.toSeconds(),
+                    ProcessRunner.run(
+                            lab.kubectl(
+                                List.of("get", "events", "-A", "--field-selector=type=Warning")),
+                            "")
+                        .out(),
+                    LabBuilder.unhealthyNodeLogs(lab)));
+      }
+      ProcessRunner.runOrThrow(
+          "ip", "netns", "attach", netns, Long.toString(processOf(netns).orElseThrow().pid()));
+      new LabPods(paths).startServers(pod.name());
+    }
+  }
 
-    private static Optional<ProcessHandle> processOf(String netns) {
-        return ProcessHandle.allProcesses()
-                .filter(each ->
-                        each.info()
-                                .commandLine()
-                                .filter(line -> line.endsWith("wait " + netns))
-                                .isPresent())
-                .findFirst();
-    }
+  private static Optional<ProcessHandle> processOf(String netns) {
+    return ProcessHandle.allProcesses()
+        .filter(each ->
+            each.info().commandLine().filter(line -> line.endsWith("wait " + netns)).isPresent())
+        .findFirst();
+  }
 
-    /**
-     * Returns the log file of the most recent Selvedge container on a host, or null if no such
-     * container has run yet.
-     */
-    static @Nullable Path lastLog(Path hostDirectory) throws IOException {
-        var pods = hostDirectory.resolve("pods");
-        if (Files.notExists(pods)) {
-            return null;
-        }
-        try (var logs = Files.walk(pods)) {
-            return logs.filter(each -> each.resolveSibling("").endsWith("node"))
-                    .max(Comparator.comparingLong(each -> each.toFile().lastModified()))
-                    .orElse(null);
-        }
+  /**
+   * Returns the log file of the most recent Selvedge container on a host, or null if no such
+   * container has run yet.
+   */
+  static @Nullable Path lastLog(Path hostDirectory) throws IOException {
+    var pods = hostDirectory.resolve("pods");
+    if (Files.notExists(pods)) {
+      return null;
     }
+    try (var logs = Files.walk(pods)) {
+      return logs.filter(each -> each.resolveSibling("").endsWith("node"))
+          .max(Comparator.comparingLong(each -> each.toFile().lastModified()))
+          .orElse(null);
+    }
+  }
 
-    /**
-     * Cleans up after the kubelets. Call this method after all processes of the lab have exited.
-     */
-    static void cleanUp(LabPaths paths) {
-        paths.clusters().forEach(LabKubelets::cleanUp);
-        if (isEnabled(paths)) {
-            ProcessRunner.run(List.of(script(), "tidy", paths.root().toString()), "");
-        }
+  /** Cleans up after the kubelets. Call this method after all processes of the lab have exited. */
+  static void cleanUp(LabPaths paths) {
+    paths.clusters().forEach(LabKubelets::cleanUp);
+    if (isEnabled(paths)) {
+      ProcessRunner.run(List.of(script(), "tidy", paths.root().toString()), "");
     }
+  }
 
-    private static String script() {
-        return LabKubernetes.checkout().resolve(SCRIPT).toAbsolutePath().normalize().toString();
-    }
+  private static String script() {
+    return LabKubernetes.checkout().resolve(SCRIPT).toAbsolutePath().normalize().toString();
+  }
 }

@@ -20,107 +20,106 @@ import java.util.UUID;
  * without labels, named ports and a namespace are not declared.
  */
 record LabPodManifests(LabPaths paths) {
-    /** Returns the UID of a pod, which does not change when the pod restarts. */
-    String uid(LabTopology.Pod pod) {
-        var assigned = paths.podUid(pod.name());
-        try {
-            return Files.exists(assigned)
-                    ? Files.readString(assigned)
-                    : UUID.nameUUIDFromBytes(pod.id().getBytes(StandardCharsets.UTF_8)).toString();
-        } catch (IOException unreadable) {
-            throw new LabException("failed to read " + assigned, unreadable);
-        }
+  /** Returns the UID of a pod, which does not change when the pod restarts. */
+  String uid(LabTopology.Pod pod) {
+    var assigned = paths.podUid(pod.name());
+    try {
+      return Files.exists(assigned)
+          ? Files.readString(assigned)
+          : UUID.nameUUIDFromBytes(pod.id().getBytes(StandardCharsets.UTF_8)).toString();
+    } catch (IOException unreadable) {
+      throw new LabException("failed to read " + assigned, unreadable);
     }
+  }
 
-    /** Creates or updates the declaration of a pod, if it needs one or already has one. */
-    void declare(Lab lab, LabTopology.Pod pod) {
-        if (!pod.isDeclared() && !exists(pod)) {
-            return;
-        }
-        if (lab.hasKubernetes()) {
-            apply(lab, pod);
-        } else {
-            write(file(pod), manifest(pod, uid(pod), status(pod)));
-        }
+  /** Creates or updates the declaration of a pod, if it needs one or already has one. */
+  void declare(Lab lab, LabTopology.Pod pod) {
+    if (!pod.isDeclared() && !exists(pod)) {
+      return;
     }
-
-    /** Writes the current addresses into the status of a declared pod, as a kubelet does. */
-    void reportAddresses(Lab lab, LabTopology.Pod pod) {
-        if (!exists(pod)) {
-            return;
-        }
-        if (lab.hasKubernetes()) {
-            lab.runKubectl(
-                    "patch",
-                    "pod",
-                    pod.name(),
-                    "--namespace=" + pod.namespace(),
-                    "--subresource=status",
-                    "--type=merge",
-                    "-p",
-                    "status: " + status(pod));
-        } else {
-            declare(lab, pod);
-        }
+    if (lab.hasKubernetes()) {
+      apply(lab, pod);
+    } else {
+      write(file(pod), manifest(pod, uid(pod), status(pod)));
     }
+  }
 
-    /** Applies a Pod object to the API server, and creates its namespace if that is missing. */
-    void apply(Lab lab, LabTopology.Pod pod) {
-        var namespace = "--namespace=" + pod.namespace();
-        // These commands fail if the objects exist. Any other failure also fails the next command.
-        ProcessRunner.run(lab.kubectl(List.of("create", "namespace", pod.namespace())), "");
-        ProcessRunner.run(
-                lab.kubectl(List.of("create", "serviceaccount", "default", namespace)), "");
-        var apply = new ArrayList<>(List.of("apply", "-f", "-", "-o", "jsonpath={.metadata.uid}"));
-        if (Files.exists(paths.podUid(pod.name()))) {
-            // The node of a Pod is immutable, so a pod that has moved must be replaced.
-            apply.addAll(List.of("--force", "--grace-period=0"));
-        }
-        var uid = ProcessRunner.runOrThrow(lab.kubectl(apply), manifest(pod, "", "{}"));
-        write(paths.podUid(pod.name()), uid.strip());
+  /** Writes the current addresses into the status of a declared pod, as a kubelet does. */
+  void reportAddresses(Lab lab, LabTopology.Pod pod) {
+    if (!exists(pod)) {
+      return;
     }
-
-    /** Deletes the declaration of a pod, if it has one. */
-    void delete(Lab lab, LabTopology.Pod pod) {
-        if (Files.exists(paths.podUid(pod.name()))) {
-            lab.runKubectl(
-                    "delete",
-                    "pod",
-                    pod.name(),
-                    "--namespace=" + pod.namespace(),
-                    "--force",
-                    "--ignore-not-found");
-        }
-        Lab.delete(paths.podUid(pod.name()));
-        Lab.delete(file(pod));
+    if (lab.hasKubernetes()) {
+      lab.runKubectl(
+          "patch",
+          "pod",
+          pod.name(),
+          "--namespace=" + pod.namespace(),
+          "--subresource=status",
+          "--type=merge",
+          "-p",
+          "status: " + status(pod));
+    } else {
+      declare(lab, pod);
     }
+  }
 
-    private boolean exists(LabTopology.Pod pod) {
-        return Files.exists(paths.podUid(pod.name())) || Files.exists(file(pod));
+  /** Applies a Pod object to the API server, and creates its namespace if that is missing. */
+  void apply(Lab lab, LabTopology.Pod pod) {
+    var namespace = "--namespace=" + pod.namespace();
+    // These commands fail if the objects exist. Any other failure also fails the next command.
+    ProcessRunner.run(lab.kubectl(List.of("create", "namespace", pod.namespace())), "");
+    ProcessRunner.run(lab.kubectl(List.of("create", "serviceaccount", "default", namespace)), "");
+    var apply = new ArrayList<>(List.of("apply", "-f", "-", "-o", "jsonpath={.metadata.uid}"));
+    if (Files.exists(paths.podUid(pod.name()))) {
+      // The node of a Pod is immutable, so a pod that has moved must be replaced.
+      apply.addAll(List.of("--force", "--grace-period=0"));
     }
+    var uid = ProcessRunner.runOrThrow(lab.kubectl(apply), manifest(pod, "", "{}"));
+    write(paths.podUid(pod.name()), uid.strip());
+  }
 
-    private Path file(LabTopology.Pod pod) {
-        return paths.intent().resolve("pod-" + pod.name() + ".yaml");
+  /** Deletes the declaration of a pod, if it has one. */
+  void delete(Lab lab, LabTopology.Pod pod) {
+    if (Files.exists(paths.podUid(pod.name()))) {
+      lab.runKubectl(
+          "delete",
+          "pod",
+          pod.name(),
+          "--namespace=" + pod.namespace(),
+          "--force",
+          "--ignore-not-found");
     }
+    Lab.delete(paths.podUid(pod.name()));
+    Lab.delete(file(pod));
+  }
 
-    private String status(LabTopology.Pod pod) {
-        var addresses = new LabPods(paths).addresses(pod.name());
-        return addresses.isEmpty()
-                ? "{}"
-                : json(
-                        Map.of(
-                                "phase", "Running",
-                                "podIP", addresses.getFirst(),
-                                "podIPs", addresses.stream().map(ip -> Map.of("ip", ip)).toList()));
-    }
+  private boolean exists(LabTopology.Pod pod) {
+    return Files.exists(paths.podUid(pod.name())) || Files.exists(file(pod));
+  }
 
-    /**
-     * Returns the Pod manifest of a lab pod.
-     *
-     * @param uid empty to let the API server assign the UID
-     */
-    String manifest(LabTopology.Pod pod, String uid, String status) {
-        return
+  private Path file(LabTopology.Pod pod) {
+    return paths.intent().resolve("pod-" + pod.name() + ".yaml");
+  }
+
+  private String status(LabTopology.Pod pod) {
+    var addresses = new LabPods(paths).addresses(pod.name());
+    return addresses.isEmpty()
+        ? "{}"
+        : json(
+            Map.of(
+                "phase", "Running",
+                "podIP", addresses.getFirst(),
+                "podIPs", addresses.stream().map(ip -> Map.of("ip", ip)).toList()));
+  }
+
+  /**
+   * Returns the Pod manifest of a lab pod.
+   *
+   * @param uid empty to let the API server assign the UID
+   */
+  String manifest(LabTopology.Pod pod, String uid, String status) {
+    return
 """
 # Written by the lab. To change the labels, run 'selvedge lab pod label'.
 apiVersion: v1
@@ -135,41 +134,41 @@ spec:
   containers: [{ name: idle, image: "localhost/pause:1", args: [%s], ports: %s }]
 status: %s
 """
-                .formatted(
-                        pod.name(),
-                        pod.namespace(),
-                        json(pod.labels()),
-                        uid.isEmpty() ? "" : ", uid: '%s'".formatted(uid),
-                        pod.node(),
-                        paths.netns(pod.name()).name(),
-                        json(ports(pod)),
-                        status);
-    }
+        .formatted(
+            pod.name(),
+            pod.namespace(),
+            json(pod.labels()),
+            uid.isEmpty() ? "" : ", uid: '%s'".formatted(uid),
+            pod.node(),
+            paths.netns(pod.name()).name(),
+            json(ports(pod)),
+            status);
+  }
 
-    /** Returns the named ports of a pod as the {@code ports} field of a container. */
-    static List<Map<String, Object>> ports(LabTopology.Pod pod) {
-        return pod.ports().stream()
-                .map(port ->
-                        Map.<String, Object>of(
-                                "name", port.name(),
-                                "containerPort", port.port(),
-                                "protocol", port.protocol().name()))
-                .toList();
-    }
+  /** Returns the named ports of a pod as the {@code ports} field of a container. */
+  static List<Map<String, Object>> ports(LabTopology.Pod pod) {
+    return pod.ports().stream()
+        .map(port ->
+            Map.<String, Object>of(
+                "name", port.name(),
+                "containerPort", port.port(),
+                "protocol", port.protocol().name()))
+        .toList();
+  }
 
-    private static String json(Object value) {
-        try {
-            return JSON.std.asString(value);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+  private static String json(Object value) {
+    try {
+      return JSON.std.asString(value);
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
     }
+  }
 
-    private static void write(Path file, String text) {
-        try {
-            AtomicFile.write(file, text);
-        } catch (IOException failed) {
-            throw new LabException("failed to write " + file, failed);
-        }
+  private static void write(Path file, String text) {
+    try {
+      AtomicFile.write(file, text);
+    } catch (IOException failed) {
+      throw new LabException("failed to write " + file, failed);
     }
+  }
 }

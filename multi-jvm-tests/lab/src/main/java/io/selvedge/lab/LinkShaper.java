@@ -21,74 +21,74 @@ import java.util.Queue;
  * them back when they are due. It exits when the device is deleted.
  */
 public final class LinkShaper {
-    /** The longest time for which the process uses a profile without reading its file again. */
-    static final int REREAD_MILLIS = 50;
+  /** The longest time for which the process uses a profile without reading its file again. */
+  static final int REREAD_MILLIS = 50;
 
-    private static final int O_RDWR = 2;
-    private static final long TUNSETIFF = 0x400454ca;
-    private static final short IFF_TAP_NO_PI = 0x1002;
-    private static final int IFNAMSIZ = 16;
-    private static final int MAX_FRAME_BYTES = 65_536;
+  private static final int O_RDWR = 2;
+  private static final long TUNSETIFF = 0x400454ca;
+  private static final short IFF_TAP_NO_PI = 0x1002;
+  private static final int IFNAMSIZ = 16;
+  private static final int MAX_FRAME_BYTES = 65_536;
 
-    private record Frame(double due, Bytes bytes) {}
+  private record Frame(double due, Bytes bytes) {}
 
-    private LinkShaper() {}
+  private LinkShaper() {}
 
-    /** Takes the name of the TAP device and the file of the profile, which identifies the link. */
-    public static void main(String[] arguments) throws IOException {
-        var memory = Arena.global().allocate(MAX_FRAME_BYTES, Long.BYTES);
-        int tap = open(arguments[0], memory);
-        var buffer = Libc.bytes(memory);
-        var file = Path.of(arguments[1]);
-        var link = new LinkQueue(arguments[1].hashCode(), System.nanoTime());
-        var profile = LinkProfile.parse(Files.readString(file));
-        double readAt = now();
-        Queue<Frame> frames = new ArrayDeque<>();
-        try (var poller = new Poller()) {
-            while (true) {
-                while (!frames.isEmpty() && frames.element().due() <= now()) {
-                    var bytes = frames.remove().bytes().toArray();
-                    buffer.put(0, bytes);
-                    var _ = Libc.call("write", tap, memory.address(), bytes.length);
-                }
-                int wait =
-                        frames.isEmpty()
-                                ? Poller.FOREVER
-                                : (int) Math.max(0, Math.ceil(frames.element().due() - now()));
-                if (!poller.await(wait, tap)[0]) {
-                    continue;
-                }
-                int length = Libc.call("read", tap, memory.address(), MAX_FRAME_BYTES);
-                if (length < 0) {
-                    return;
-                }
-                if (now() - readAt >= REREAD_MILLIS) {
-                    profile = LinkProfile.parse(Files.readString(file));
-                    readAt = now();
-                }
-                double due = link.send(profile, length, now());
-                if (due != LinkQueue.LOST) {
-                    var bytes = new byte[length];
-                    buffer.get(0, bytes);
-                    frames.add(new Frame(due, Bytes.of(bytes)));
-                }
-            }
+  /** Takes the name of the TAP device and the file of the profile, which identifies the link. */
+  public static void main(String[] arguments) throws IOException {
+    var memory = Arena.global().allocate(MAX_FRAME_BYTES, Long.BYTES);
+    int tap = open(arguments[0], memory);
+    var buffer = Libc.bytes(memory);
+    var file = Path.of(arguments[1]);
+    var link = new LinkQueue(arguments[1].hashCode(), System.nanoTime());
+    var profile = LinkProfile.parse(Files.readString(file));
+    double readAt = now();
+    Queue<Frame> frames = new ArrayDeque<>();
+    try (var poller = new Poller()) {
+      while (true) {
+        while (!frames.isEmpty() && frames.element().due() <= now()) {
+          var bytes = frames.remove().bytes().toArray();
+          buffer.put(0, bytes);
+          var _ = Libc.call("write", tap, memory.address(), bytes.length);
         }
-    }
-
-    private static int open(String device, MemorySegment request) throws IOException {
-        int tap = Libc.call("open", Arena.global().allocateFrom("/dev/net/tun").address(), O_RDWR);
-        Libc.bytes(request)
-                .put(device.getBytes(StandardCharsets.US_ASCII))
-                .putShort(IFNAMSIZ, IFF_TAP_NO_PI);
-        if (tap < 0 || Libc.call("ioctl", tap, TUNSETIFF, request.address()) < 0) {
-            throw new IOException("failed to open the TAP device " + device);
+        int wait =
+            frames.isEmpty()
+                ? Poller.FOREVER
+                : (int) Math.max(0, Math.ceil(frames.element().due() - now()));
+        if (!poller.await(wait, tap)[0]) {
+          continue;
         }
-        return tap;
+        int length = Libc.call("read", tap, memory.address(), MAX_FRAME_BYTES);
+        if (length < 0) {
+          return;
+        }
+        if (now() - readAt >= REREAD_MILLIS) {
+          profile = LinkProfile.parse(Files.readString(file));
+          readAt = now();
+        }
+        double due = link.send(profile, length, now());
+        if (due != LinkQueue.LOST) {
+          var bytes = new byte[length];
+          buffer.get(0, bytes);
+          frames.add(new Frame(due, Bytes.of(bytes)));
+        }
+      }
     }
+  }
 
-    /** Returns the time of the host's monotonic clock, which all shapers share. */
-    private static double now() {
-        return System.nanoTime() / 1e6;
+  private static int open(String device, MemorySegment request) throws IOException {
+    int tap = Libc.call("open", Arena.global().allocateFrom("/dev/net/tun").address(), O_RDWR);
+    Libc.bytes(request)
+        .put(device.getBytes(StandardCharsets.US_ASCII))
+        .putShort(IFNAMSIZ, IFF_TAP_NO_PI);
+    if (tap < 0 || Libc.call("ioctl", tap, TUNSETIFF, request.address()) < 0) {
+      throw new IOException("failed to open the TAP device " + device);
     }
+    return tap;
+  }
+
+  /** Returns the time of the host's monotonic clock, which all shapers share. */
+  private static double now() {
+    return System.nanoTime() / 1e6;
+  }
 }

@@ -13,38 +13,38 @@ import org.jspecify.annotations.Nullable;
  * @param b the other node or site, or null if {@code a} is completely isolated
  */
 public record NetworkPartition(String a, @Nullable String b)
-        implements Comparable<NetworkPartition> {
+    implements Comparable<NetworkPartition> {
 
-    public static NetworkPartition of(String first, @Nullable String second) {
-        if (second == null) {
-            return new NetworkPartition(first, null);
-        }
-        if (first.equals(second)) {
-            throw new LabException(
-                    ExitCode.USAGE,
-                    ("cannot disconnect '%s' from itself; specify a different node"
-                                    + " or site, or omit the second name to isolate it completely")
-                            .formatted(first));
-        }
-        return first.compareTo(second) < 0
-                ? new NetworkPartition(first, second)
-                : new NetworkPartition(second, first);
+  public static NetworkPartition of(String first, @Nullable String second) {
+    if (second == null) {
+      return new NetworkPartition(first, null);
     }
+    if (first.equals(second)) {
+      throw new LabException(
+          ExitCode.USAGE,
+          ("cannot disconnect '%s' from itself; specify a different node"
+                  + " or site, or omit the second name to isolate it completely")
+              .formatted(first));
+    }
+    return first.compareTo(second) < 0
+        ? new NetworkPartition(first, second)
+        : new NetworkPartition(second, first);
+  }
 
-    static NetworkPartition parse(String line) {
-        int space = line.indexOf(' ');
-        return space < 0
-                ? new NetworkPartition(line, null)
-                : new NetworkPartition(line.substring(0, space), line.substring(space + 1));
-    }
+  static NetworkPartition parse(String line) {
+    int space = line.indexOf(' ');
+    return space < 0
+        ? new NetworkPartition(line, null)
+        : new NetworkPartition(line.substring(0, space), line.substring(space + 1));
+  }
 
-    @Override
-    public int compareTo(NetworkPartition other) {
-        return toString().compareTo(other.toString());
-    }
+  @Override
+  public int compareTo(NetworkPartition other) {
+    return toString().compareTo(other.toString());
+  }
 
-    @Override
-    public String toString() {
-        return b == null ? a : a + " " + b;
-    }
+  @Override
+  public String toString() {
+    return b == null ? a : a + " " + b;
+  }
 }

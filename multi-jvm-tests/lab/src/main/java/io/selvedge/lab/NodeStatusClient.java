@@ -15,28 +15,28 @@ import java.time.Duration;
  * response is one JSON document. Thread-safe.
  */
 public final class NodeStatusClient {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private final LineClient node;
+  private final LineClient node;
 
-    public NodeStatusClient(Path socket) {
-        this.node = new LineClient(socket, TIMEOUT);
+  public NodeStatusClient(Path socket) {
+    this.node = new LineClient(socket, TIMEOUT);
+  }
+
+  /**
+   * Returns the node's current status.
+   *
+   * @throws IOException if the node does not respond within three seconds
+   */
+  public NodeStatusReply status() throws IOException {
+    try {
+      var text = new String(node.request("status"), StandardCharsets.UTF_8);
+      if (text.isBlank()) {
+        throw new IOException("the node sent an empty status response");
+      }
+      return NodeStatusReply.of(JSON.std.mapFrom(text));
+    } catch (ClosedByInterruptException interrupted) {
+      throw new LabException("interrupted", interrupted);
     }
-
-    /**
-     * Returns the node's current status.
-     *
-     * @throws IOException if the node does not respond within three seconds
-     */
-    public NodeStatusReply status() throws IOException {
-        try {
-            var text = new String(node.request("status"), StandardCharsets.UTF_8);
-            if (text.isBlank()) {
-                throw new IOException("the node sent an empty status response");
-            }
-            return NodeStatusReply.of(JSON.std.mapFrom(text));
-        } catch (ClosedByInterruptException interrupted) {
-            throw new LabException("interrupted", interrupted);
-        }
-    }
+  }
 }

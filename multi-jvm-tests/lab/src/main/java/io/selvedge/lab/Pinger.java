@@ -18,110 +18,108 @@ import org.jspecify.annotations.Nullable;
  * before the stop are counted, and their replies may arrive up to one second later. Thread-safe.
  */
 public final class Pinger implements AutoCloseable {
-    private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
-    private final String flow;
-    private final Process process;
-    private final PingOutput output = new PingOutput();
-    private final Thread reader;
-    private final Instant startedAt = Instant.now();
-    private String lastLine = "no output yet";
+  private final String flow;
+  private final Process process;
+  private final PingOutput output = new PingOutput();
+  private final Thread reader;
+  private final Instant startedAt = Instant.now();
+  private String lastLine = "no output yet";
 
-    private Pinger(String flow, Process process) {
-        this.flow = flow;
-        this.process = process;
-        this.reader = Thread.ofVirtual().name("ping " + flow).start(this::read);
+  private Pinger(String flow, Process process) {
+    this.flow = flow;
+    this.process = process;
+    this.reader = Thread.ofVirtual().name("ping " + flow).start(this::read);
+  }
+
+  /**
+   * Starts pinging from the network namespace of a node or pod.
+   *
+   * @param flow the name of this source and destination pair in reports
+   * @param source the source address, or null to let the routing table choose it
+   */
+  public static Pinger start(String flow, Netns from, @Nullable String source, String to) {
+    var ping = new ArrayList<>(List.of("ping", "-n", "-D", "-O", "-i", "0.05"));
+    if (source != null) {
+      ping.addAll(List.of("-I", source));
     }
-
-    /**
-     * Starts pinging from the network namespace of a node or pod.
-     *
-     * @param flow the name of this source and destination pair in reports
-     * @param source the source address, or null to let the routing table choose it
-     */
-    public static Pinger start(String flow, Netns from, @Nullable String source, String to) {
-        var ping = new ArrayList<>(List.of("ping", "-n", "-D", "-O", "-i", "0.05"));
-        if (source != null) {
-            ping.addAll(List.of("-I", source));
-        }
-        ping.add(to);
-        var command = from.command(ping);
-        try {
-            return new Pinger(flow, new ProcessBuilder(command).redirectErrorStream(true).start());
-        } catch (IOException missing) {
-            throw new LabException("failed to run ping; install the package iputils-ping", missing);
-        }
+    ping.add(to);
+    var command = from.command(ping);
+    try {
+      return new Pinger(flow, new ProcessBuilder(command).redirectErrorStream(true).start());
+    } catch (IOException missing) {
+      throw new LabException("failed to run ping; install the package iputils-ping", missing);
     }
+  }
 
-    /**
-     * Stops all given pingers and returns their reports in the same order. Blocks for one second
-     * first, so that replies that are still in flight are not counted as lost.
-     */
-    public static List<PingReport> stop(Collection<Pinger> pingers) {
-        var until = pingers.stream().map(Pinger::highestSequence).toList();
-        LockSupport.parkNanos(GRACE_PERIOD.toNanos()); // grace period for late replies
-        pingers.forEach(Pinger::interrupt);
-        var last = until.iterator();
-        return pingers.stream().map(pinger -> pinger.report(last.next())).toList();
+  /**
+   * Stops all given pingers and returns their reports in the same order. Blocks for one second
+   * first, so that replies that are still in flight are not counted as lost.
+   */
+  public static List<PingReport> stop(Collection<Pinger> pingers) {
+    var until = pingers.stream().map(Pinger::highestSequence).toList();
+    LockSupport.parkNanos(GRACE_PERIOD.toNanos()); // grace period for late replies
+    pingers.forEach(Pinger::interrupt);
+    var last = until.iterator();
+    return pingers.stream().map(pinger -> pinger.report(last.next())).toList();
+  }
+
+  public Instant startedAt() {
+    return startedAt;
+  }
+
+  /** Returns the highest ICMP sequence number that is known to have been sent. */
+  public synchronized int highestSequence() {
+    return output.highestSequence();
+  }
+
+  /** Returns whether any echo request sent after the given sequence number has received a reply. */
+  public synchronized boolean answeredAfter(int sequence) {
+    return output.answeredFrom(sequence + 1);
+  }
+
+  private void interrupt() {
+    ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
+  }
+
+  private PingReport report(int until) {
+    try {
+      if (!process.waitFor(5, TimeUnit.SECONDS) || !reader.join(Duration.ofSeconds(5))) {
+        throw new LabException("ping " + flow + " did not exit, so its result is invalid");
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new LabException("interrupted", interrupted);
     }
-
-    public Instant startedAt() {
-        return startedAt;
+    synchronized (this) {
+      return output.report(flow, until);
     }
+  }
 
-    /** Returns the highest ICMP sequence number that is known to have been sent. */
-    public synchronized int highestSequence() {
-        return output.highestSequence();
-    }
-
-    /**
-     * Returns whether any echo request sent after the given sequence number has received a reply.
-     */
-    public synchronized boolean answeredAfter(int sequence) {
-        return output.answeredFrom(sequence + 1);
-    }
-
-    private void interrupt() {
-        ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
-    }
-
-    private PingReport report(int until) {
-        try {
-            if (!process.waitFor(5, TimeUnit.SECONDS) || !reader.join(Duration.ofSeconds(5))) {
-                throw new LabException("ping " + flow + " did not exit, so its result is invalid");
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new LabException("interrupted", interrupted);
-        }
+  private void read() {
+    try (BufferedReader lines = process.inputReader()) {
+      @Nullable String line;
+      while ((line = lines.readLine()) != null) {
         synchronized (this) {
-            return output.report(flow, until);
+          output.line(line);
+          lastLine = line;
         }
+      }
+    } catch (IOException e) {
+      // The process has exited. Keep the output read so far; the report detects a missing
+      // summary.
     }
+  }
 
-    private void read() {
-        try (BufferedReader lines = process.inputReader()) {
-            @Nullable String line;
-            while ((line = lines.readLine()) != null) {
-                synchronized (this) {
-                    output.line(line);
-                    lastLine = line;
-                }
-            }
-        } catch (IOException e) {
-            // The process has exited. Keep the output read so far; the report detects a missing
-            // summary.
-        }
-    }
+  @Override
+  public void close() {
+    process.destroyForcibly();
+  }
 
-    @Override
-    public void close() {
-        process.destroyForcibly();
-    }
-
-    /** Returns the name of the flow and the last line of ping's output. */
-    @Override
-    public synchronized String toString() {
-        return flow + ": " + lastLine;
-    }
+  /** Returns the name of the flow and the last line of ping's output. */
+  @Override
+  public synchronized String toString() {
+    return flow + ": " + lastLine;
+  }
 }

@@ -10,37 +10,37 @@ import java.time.Duration;
  * Thread-safe.
  */
 public final class ProgressPrinter {
-    private final PrintStream out;
-    private final long start;
-    private final String prefix;
+  private final PrintStream out;
+  private final long start;
+  private final String prefix;
 
-    public ProgressPrinter(PrintStream out) {
-        this(out, System.nanoTime(), "");
-    }
+  public ProgressPrinter(PrintStream out) {
+    this(out, System.nanoTime(), "");
+  }
 
-    private ProgressPrinter(PrintStream out, long start, String prefix) {
-        this.out = out;
-        this.start = start;
-        this.prefix = prefix;
-    }
+  private ProgressPrinter(PrintStream out, long start, String prefix) {
+    this.out = out;
+    this.start = start;
+    this.prefix = prefix;
+  }
 
-    /** Returns a printer with the same start time that puts a name before each message. */
-    ProgressPrinter named(String name) {
-        return new ProgressPrinter(out, start, name + ": ");
-    }
+  /** Returns a printer with the same start time that puts a name before each message. */
+  ProgressPrinter named(String name) {
+    return new ProgressPrinter(out, start, name + ": ");
+  }
 
-    public void print(String line) {
-        out.printf("%6.1fs  %s%n", elapsed().toMillis() / 1000.0, prefix + line);
-        out.flush();
-    }
+  public void print(String line) {
+    out.printf("%6.1fs  %s%n", elapsed().toMillis() / 1000.0, prefix + line);
+    out.flush();
+  }
 
-    /** Prints text, such as a table, without the elapsed-time prefix. */
-    public void printRaw(String text) {
-        out.print(text);
-        out.flush();
-    }
+  /** Prints text, such as a table, without the elapsed-time prefix. */
+  public void printRaw(String text) {
+    out.print(text);
+    out.flush();
+  }
 
-    public Duration elapsed() {
-        return Duration.ofNanos(System.nanoTime() - start);
-    }
+  public Duration elapsed() {
+    return Duration.ofNanos(System.nanoTime() - start);
+  }
 }

@@ -20,87 +20,85 @@ import java.util.concurrent.locks.LockSupport;
  * It continues to send while its pod is detached from the network. Thread-safe.
  */
 public final class UdpStreamer implements AutoCloseable {
-    private static final Duration SEND_INTERVAL = Duration.ofMillis(2);
-    private static final int MAX_MESSAGE_BYTES = 64;
+  private static final Duration SEND_INTERVAL = Duration.ofMillis(2);
+  private static final int MAX_MESSAGE_BYTES = 64;
 
-    /**
-     * The size of the send buffer. With the default size, the datagrams that wait for the ARP reply
-     * of one absent target would block the datagrams to all other targets.
-     */
-    private static final int SEND_BUFFER_BYTES = 4 << 20;
+  /**
+   * The size of the send buffer. With the default size, the datagrams that wait for the ARP reply
+   * of one absent target would block the datagrams to all other targets.
+   */
+  private static final int SEND_BUFFER_BYTES = 4 << 20;
 
-    private final DatagramSocket socket;
-    private final Map<String, Long> received = new ConcurrentHashMap<>();
-    private final AtomicLong sent = new AtomicLong();
-    private volatile Transmission transmission = new Transmission("", List.of());
+  private final DatagramSocket socket;
+  private final Map<String, Long> received = new ConcurrentHashMap<>();
+  private final AtomicLong sent = new AtomicLong();
+  private volatile Transmission transmission = new Transmission("", List.of());
 
-    private record Transmission(String message, List<InetSocketAddress> targets) {}
+  private record Transmission(String message, List<InetSocketAddress> targets) {}
 
-    /** Opens a socket on a port of all addresses of a pod, or on any port if the port is 0. */
-    public UdpStreamer(Netns pod, int port) {
-        this(pod, new InetSocketAddress(port));
-    }
+  /** Opens a socket on a port of all addresses of a pod, or on any port if the port is 0. */
+  public UdpStreamer(Netns pod, int port) {
+    this(pod, new InetSocketAddress(port));
+  }
 
-    public UdpStreamer(Netns pod, InetSocketAddress local) {
-        socket =
-                pod.inside(() -> {
-                    var opened = new DatagramSocket(local);
-                    opened.setSendBufferSize(SEND_BUFFER_BYTES);
-                    return opened;
-                });
-        Thread.ofPlatform().daemon().start(this::receive);
-        Thread.ofPlatform().daemon().start(this::transmit);
-    }
+  public UdpStreamer(Netns pod, InetSocketAddress local) {
+    socket =
+        pod.inside(() -> {
+          var opened = new DatagramSocket(local);
+          opened.setSendBufferSize(SEND_BUFFER_BYTES);
+          return opened;
+        });
+    Thread.ofPlatform().daemon().start(this::receive);
+    Thread.ofPlatform().daemon().start(this::transmit);
+  }
 
-    /** Starts to repeat a message to the targets, instead of the previous message and targets. */
-    public void send(String message, InetSocketAddress... targets) {
-        transmission = new Transmission(message, List.of(targets));
-    }
+  /** Starts to repeat a message to the targets, instead of the previous message and targets. */
+  public void send(String message, InetSocketAddress... targets) {
+    transmission = new Transmission(message, List.of(targets));
+  }
 
-    /** Returns the number of times that this message was received. */
-    public long received(String message) {
-        return received.getOrDefault(message, 0L);
-    }
+  /** Returns the number of times that this message was received. */
+  public long received(String message) {
+    return received.getOrDefault(message, 0L);
+  }
 
-    /** Returns the number of datagrams that the pod's kernel accepted for sending. */
-    public long sent() {
-        return sent.get();
-    }
+  /** Returns the number of datagrams that the pod's kernel accepted for sending. */
+  public long sent() {
+    return sent.get();
+  }
 
-    private void transmit() {
-        while (!socket.isClosed()) {
-            var current = transmission;
-            var bytes = current.message().getBytes(StandardCharsets.UTF_8);
-            for (var target : current.targets()) {
-                try {
-                    socket.send(new DatagramPacket(bytes, bytes.length, target));
-                    sent.incrementAndGet();
-                } catch (IOException noRoute) {
-                    // The pod is detached, so the next attempt may succeed.
-                }
-            }
-            LockSupport.parkNanos(SEND_INTERVAL.toNanos());
+  private void transmit() {
+    while (!socket.isClosed()) {
+      var current = transmission;
+      var bytes = current.message().getBytes(StandardCharsets.UTF_8);
+      for (var target : current.targets()) {
+        try {
+          socket.send(new DatagramPacket(bytes, bytes.length, target));
+          sent.incrementAndGet();
+        } catch (IOException noRoute) {
+          // The pod is detached, so the next attempt may succeed.
         }
+      }
+      LockSupport.parkNanos(SEND_INTERVAL.toNanos());
     }
+  }
 
-    private void receive() {
-        var buffer = new byte[MAX_MESSAGE_BYTES];
-        while (!socket.isClosed()) {
-            var packet = new DatagramPacket(buffer, buffer.length);
-            try {
-                socket.receive(packet);
-                received.merge(
-                        new String(buffer, 0, packet.getLength(), StandardCharsets.UTF_8),
-                        1L,
-                        Long::sum);
-            } catch (IOException closed) {
-                // The loop ends if the socket was closed.
-            }
-        }
+  private void receive() {
+    var buffer = new byte[MAX_MESSAGE_BYTES];
+    while (!socket.isClosed()) {
+      var packet = new DatagramPacket(buffer, buffer.length);
+      try {
+        socket.receive(packet);
+        received.merge(
+            new String(buffer, 0, packet.getLength(), StandardCharsets.UTF_8), 1L, Long::sum);
+      } catch (IOException closed) {
+        // The loop ends if the socket was closed.
+      }
     }
+  }
 
-    @Override
-    public void close() {
-        socket.close();
-    }
+  @Override
+  public void close() {
+    socket.close();
+  }
 }

@@ -9,16 +9,16 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class AwaitTest {
-    @Test
-    void requireReturnsWhenTheConditionIsTrue() {
-        assertThatCode(() -> Await.require(Duration.ZERO, "timed out", () -> true))
-                .doesNotThrowAnyException();
-    }
+  @Test
+  void requireReturnsWhenTheConditionIsTrue() {
+    assertThatCode(() -> Await.require(Duration.ZERO, "timed out", () -> true))
+        .doesNotThrowAnyException();
+  }
 
-    @Test
-    void requireThrowsTheMessageOnTimeout() {
-        assertThatThrownBy(() -> Await.require(Duration.ZERO, "timed out", () -> false))
-                .isInstanceOf(LabException.class)
-                .hasMessage("timed out");
-    }
+  @Test
+  void requireThrowsTheMessageOnTimeout() {
+    assertThatThrownBy(() -> Await.require(Duration.ZERO, "timed out", () -> false))
+        .isInstanceOf(LabException.class)
+        .hasMessage("timed out");
+  }
 }

@@ -20,62 +20,62 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class InterruptGuardTest {
 
-    @ParameterizedTest
-    @ValueSource(strings = {"INT", "TERM"})
-    void cleansUpBeforeProcessExits(String signal) throws IOException, InterruptedException {
-        var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var classPath = System.getProperty("java.class.path");
-        var work =
-                new ProcessBuilder(
-                                List.of(
-                                        "env",
-                                        "--default-signal=INT",
-                                        java,
-                                        "-cp",
-                                        classPath,
-                                        BlockingProgram.class.getName()))
-                        .redirectErrorStream(true)
-                        .start();
-        try (var output = work.inputReader()) {
-            assertThat(output.readLine()).isEqualTo("at work");
-            ProcessRunner.run(List.of("kill", "-" + signal, Long.toString(work.pid())), "");
-            assertThat(output.lines()).containsExactly("interrupted: cleaning up", "tidied up");
-            assertThat(work.waitFor(30, TimeUnit.SECONDS)).isTrue();
-            assertThat(work.exitValue()).isNotZero();
-        } finally {
-            work.destroyForcibly();
-        }
+  @ParameterizedTest
+  @ValueSource(strings = {"INT", "TERM"})
+  void cleansUpBeforeProcessExits(String signal) throws IOException, InterruptedException {
+    var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var classPath = System.getProperty("java.class.path");
+    var work =
+        new ProcessBuilder(
+                List.of(
+                    "env",
+                    "--default-signal=INT",
+                    java,
+                    "-cp",
+                    classPath,
+                    BlockingProgram.class.getName()))
+            .redirectErrorStream(true)
+            .start();
+    try (var output = work.inputReader()) {
+      assertThat(output.readLine()).isEqualTo("at work");
+      ProcessRunner.run(List.of("kill", "-" + signal, Long.toString(work.pid())), "");
+      assertThat(output.lines()).containsExactly("interrupted: cleaning up", "tidied up");
+      assertThat(work.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(work.exitValue()).isNotZero();
+    } finally {
+      work.destroyForcibly();
+    }
+  }
+
+  @Test
+  void interruptDuringCleanupDoesNotReachTheCleanup() {
+    var caller = Thread.currentThread();
+    var cleanupInterrupted = new AtomicBoolean(true);
+    InterruptGuard.runCleanup(() -> {
+      caller.interrupt();
+      cleanupInterrupted.set(Thread.currentThread().isInterrupted());
+    });
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(cleanupInterrupted).isFalse();
+  }
+
+  /** A program that blocks until it is interrupted. */
+  static final class BlockingProgram {
+    private BlockingProgram() {}
+
+    public static void main(String[] arguments) {
+      try (var _ = new InterruptGuard()) {
+        System.out.println("at work");
+        work();
+      }
     }
 
-    @Test
-    void interruptDuringCleanupDoesNotReachTheCleanup() {
-        var caller = Thread.currentThread();
-        var cleanupInterrupted = new AtomicBoolean(true);
-        InterruptGuard.runCleanup(() -> {
-            caller.interrupt();
-            cleanupInterrupted.set(Thread.currentThread().isInterrupted());
-        });
-        assertThat(Thread.interrupted()).isTrue();
-        assertThat(cleanupInterrupted).isFalse();
+    private static void work() {
+      try {
+        new CountDownLatch(1).await();
+      } catch (InterruptedException interrupted) {
+        System.out.println("tidied up");
+      }
     }
-
-    /** A program that blocks until it is interrupted. */
-    static final class BlockingProgram {
-        private BlockingProgram() {}
-
-        public static void main(String[] arguments) {
-            try (var _ = new InterruptGuard()) {
-                System.out.println("at work");
-                work();
-            }
-        }
-
-        private static void work() {
-            try {
-                new CountDownLatch(1).await();
-            } catch (InterruptedException interrupted) {
-                System.out.println("tidied up");
-            }
-        }
-    }
+  }
 }

@@ -19,37 +19,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LabNodeConfigWriterTest {
-    private static final LabPaths PATHS = new LabPaths("demo");
+  private static final LabPaths PATHS = new LabPaths("demo");
 
-    @TempDir Path directory;
+  @TempDir Path directory;
 
-    @Test
-    void generatesConfigurationThatNodeCanLoad() throws IOException {
-        var edge = load("edge1", IntentMode.NONE);
-        assertThat(edge.name()).isEqualTo("edge1");
-        assertThat(edge.dataDir()).isEqualTo(PATHS.data("edge1"));
-        assertThat(edge.dataDir().resolve("charon/charon.vici").toString().length())
-                .isLessThan(108);
-        assertThat(edge.cniConfDir()).isEqualTo(PATHS.conflists("edge1"));
-        assertThat(AuthoritySettings.of(edge).directories()).isNull();
-        assertThat(AuthoritySettings.of(load("cloud1", IntentMode.DIRECTORY)).directories())
-                .isEqualTo(
-                        new AuthorityDirectories(
-                                PATHS.intent(),
-                                PATHS.registrations("cloud1"),
-                                PATHS.authority("cloud1")));
-        assertThat(AuthoritySettings.of(load("cloud1", IntentMode.KUBERNETES)).directories())
-                .extracting(AuthorityDirectories::cluster)
-                .isEqualTo(
-                        new KubernetesSource(
-                                new KubeApiConnectionConfig(PATHS.kubeconfig()),
-                                EnumSet.allOf(IntentObjectKind.class),
-                                0.1));
-    }
+  @Test
+  void generatesConfigurationThatNodeCanLoad() throws IOException {
+    var edge = load("edge1", IntentMode.NONE);
+    assertThat(edge.name()).isEqualTo("edge1");
+    assertThat(edge.dataDir()).isEqualTo(PATHS.data("edge1"));
+    assertThat(edge.dataDir().resolve("charon/charon.vici").toString().length()).isLessThan(108);
+    assertThat(edge.cniConfDir()).isEqualTo(PATHS.conflists("edge1"));
+    assertThat(AuthoritySettings.of(edge).directories()).isNull();
+    assertThat(AuthoritySettings.of(load("cloud1", IntentMode.DIRECTORY)).directories())
+        .isEqualTo(
+            new AuthorityDirectories(
+                PATHS.intent(), PATHS.registrations("cloud1"), PATHS.authority("cloud1")));
+    assertThat(AuthoritySettings.of(load("cloud1", IntentMode.KUBERNETES)).directories())
+        .extracting(AuthorityDirectories::cluster)
+        .isEqualTo(
+            new KubernetesSource(
+                new KubeApiConnectionConfig(PATHS.kubeconfig()),
+                EnumSet.allOf(IntentObjectKind.class),
+                0.1));
+  }
 
-    private NodeSettings load(String node, IntentMode intent) throws IOException {
-        var file = directory.resolve(node + ".conf");
-        Files.writeString(file, LabNodeConfigWriter.text(PATHS, node, intent));
-        return NodeSettings.load(file);
-    }
+  private NodeSettings load(String node, IntentMode intent) throws IOException {
+    var file = directory.resolve(node + ".conf");
+    Files.writeString(file, LabNodeConfigWriter.text(PATHS, node, intent));
+    return NodeSettings.load(file);
+  }
 }

@@ -15,36 +15,35 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * = new PostgresExtension();}
  */
 public final class PostgresExtension implements BeforeAllCallback {
-    private static final ExtensionContext.Namespace NAMESPACE =
-            ExtensionContext.Namespace.create(PostgresExtension.class);
+  private static final ExtensionContext.Namespace NAMESPACE =
+      ExtensionContext.Namespace.create(PostgresExtension.class);
 
-    private @Nullable TestPostgresServer server;
+  private @Nullable TestPostgresServer server;
 
-    @Override
-    public void beforeAll(ExtensionContext context) {
-        server =
-                context.getRoot()
-                        .getStore(NAMESPACE)
-                        .computeIfAbsent(
-                                TestPostgresServer.class,
-                                _ -> startServer(),
-                                TestPostgresServer.class);
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    server =
+        context
+            .getRoot()
+            .getStore(NAMESPACE)
+            .computeIfAbsent(
+                TestPostgresServer.class, _ -> startServer(), TestPostgresServer.class);
+  }
+
+  /** Creates an empty database for the exclusive use of the calling test. */
+  public TestDatabase newDatabase() {
+    if (server == null) {
+      throw new IllegalStateException(
+          "PostgreSQL has not been started; register the extension in a static field");
     }
+    return server.newDatabase();
+  }
 
-    /** Creates an empty database for the exclusive use of the calling test. */
-    public TestDatabase newDatabase() {
-        if (server == null) {
-            throw new IllegalStateException(
-                    "PostgreSQL has not been started; register the extension in a static field");
-        }
-        return server.newDatabase();
+  private static TestPostgresServer startServer() {
+    try {
+      return TestPostgresServer.start(TestPostgresServer.Durability.NONE);
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
-
-    private static TestPostgresServer startServer() {
-        try {
-            return TestPostgresServer.start(TestPostgresServer.Durability.NONE);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
+  }
 }

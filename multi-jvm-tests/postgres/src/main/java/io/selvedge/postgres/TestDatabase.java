@@ -7,15 +7,15 @@ package io.selvedge.postgres;
  * server.
  */
 public record TestDatabase(String host, int port, String name, String user, String password) {
-    /**
-     * Returns the database URL without the password, in the format that Selvedge's configuration
-     * expects.
-     */
-    public String url() {
-        return "postgresql://%s:%d/%s?user=%s".formatted(host, port, name, user);
-    }
+  /**
+   * Returns the database URL without the password, in the format that Selvedge's configuration
+   * expects.
+   */
+  public String url() {
+    return "postgresql://%s:%d/%s?user=%s".formatted(host, port, name, user);
+  }
 
-    public String jdbcUrl() {
-        return "jdbc:" + url();
-    }
+  public String jdbcUrl() {
+    return "jdbc:" + url();
+  }
 }

@@ -19,132 +19,131 @@ import org.jspecify.annotations.Nullable;
  * scenarios have passed.
  */
 public final class MultiSeedSimulation {
-    private static final int THREADS = 2;
-    private static final long PROGRESS_NANOS = 5_000_000_000L;
+  private static final int THREADS = 2;
+  private static final long PROGRESS_NANOS = 5_000_000_000L;
 
-    private final LongFunction<Scenario> scenarios;
-    private final long to;
-    private final long first;
-    private final AtomicLong next;
-    private final AtomicLong passed = new AtomicLong();
-    private final AtomicLong events = new AtomicLong();
-    private final AtomicLong dnsAnswers = new AtomicLong();
-    private final List<Long> convergenceTimes = new ArrayList<>();
-    private volatile SimulationResult.@Nullable Failed failed;
-    private final Consumer<String> progress;
-    private final BooleanSupplier shouldStop;
-    private final AtomicLong lastProgressAt = new AtomicLong(System.nanoTime());
+  private final LongFunction<Scenario> scenarios;
+  private final long to;
+  private final long first;
+  private final AtomicLong next;
+  private final AtomicLong passed = new AtomicLong();
+  private final AtomicLong events = new AtomicLong();
+  private final AtomicLong dnsAnswers = new AtomicLong();
+  private final List<Long> convergenceTimes = new ArrayList<>();
+  private volatile SimulationResult.@Nullable Failed failed;
+  private final Consumer<String> progress;
+  private final BooleanSupplier shouldStop;
+  private final AtomicLong lastProgressAt = new AtomicLong(System.nanoTime());
 
-    public MultiSeedSimulation(long from, long to, Consumer<String> progress) {
-        this(from, to, progress, () -> false);
+  public MultiSeedSimulation(long from, long to, Consumer<String> progress) {
+    this(from, to, progress, () -> false);
+  }
+
+  /**
+   * Creates a sweep over an inclusive range of seeds that can be stopped early.
+   *
+   * @param shouldStop checked before each seed; the sweep stops when it returns true
+   */
+  public MultiSeedSimulation(
+      long from, long to, Consumer<String> progress, BooleanSupplier shouldStop) {
+    this(ScenarioGenerator::scenario, from, to, progress, shouldStop);
+  }
+
+  /** Creates a sweep that generates its scenarios with the given function. */
+  public MultiSeedSimulation(
+      LongFunction<Scenario> scenarios,
+      long from,
+      long to,
+      Consumer<String> progress,
+      BooleanSupplier shouldStop) {
+    this.scenarios = scenarios;
+    this.first = from;
+    this.to = to;
+    this.next = new AtomicLong(from);
+    this.progress = progress;
+    this.shouldStop = shouldStop;
+  }
+
+  /**
+   * Runs the sweep and returns the first failure, or null if all scenarios passed. Blocks until
+   * both threads have finished.
+   */
+  public SimulationResult.@Nullable Failed run() {
+    var threads = new ArrayList<Thread>();
+    for (int i = 0; i < THREADS; i++) {
+      threads.add(Thread.ofPlatform().name("world-" + i).start(this::work));
     }
-
-    /**
-     * Creates a sweep over an inclusive range of seeds that can be stopped early.
-     *
-     * @param shouldStop checked before each seed; the sweep stops when it returns true
-     */
-    public MultiSeedSimulation(
-            long from, long to, Consumer<String> progress, BooleanSupplier shouldStop) {
-        this(ScenarioGenerator::scenario, from, to, progress, shouldStop);
+    for (var thread : threads) {
+      try {
+        thread.join();
+      } catch (InterruptedException stop) {
+        Thread.currentThread().interrupt();
+        next.set(to + 1);
+      }
     }
+    return failed;
+  }
 
-    /** Creates a sweep that generates its scenarios with the given function. */
-    public MultiSeedSimulation(
-            LongFunction<Scenario> scenarios,
-            long from,
-            long to,
-            Consumer<String> progress,
-            BooleanSupplier shouldStop) {
-        this.scenarios = scenarios;
-        this.first = from;
-        this.to = to;
-        this.next = new AtomicLong(from);
-        this.progress = progress;
-        this.shouldStop = shouldStop;
-    }
+  /** Returns the number of scenarios that have passed so far. */
+  public long passed() {
+    return passed.get();
+  }
 
-    /**
-     * Runs the sweep and returns the first failure, or null if all scenarios passed. Blocks until
-     * both threads have finished.
-     */
-    public SimulationResult.@Nullable Failed run() {
-        var threads = new ArrayList<Thread>();
-        for (int i = 0; i < THREADS; i++) {
-            threads.add(Thread.ofPlatform().name("world-" + i).start(this::work));
-        }
-        for (var thread : threads) {
-            try {
-                thread.join();
-            } catch (InterruptedException stop) {
-                Thread.currentThread().interrupt();
-                next.set(to + 1);
-            }
-        }
-        return failed;
-    }
+  /**
+   * Returns the quantiles of the time that records took to converge after faults stopped, over all
+   * passed scenarios.
+   */
+  public synchronized Quantiles convergenceTimes() {
+    return Quantiles.ofMillis(convergenceTimes);
+  }
 
-    /** Returns the number of scenarios that have passed so far. */
-    public long passed() {
-        return passed.get();
+  /**
+   * Returns a one-line summary of the scenarios that have passed so far, including record
+   * convergence times.
+   */
+  public synchronized String summary() {
+    var totals =
+        "%d scenarios passed, starting at seed %d; %d events"
+            .formatted(passed.get(), first, events.get());
+    if (dnsAnswers.get() > 0) {
+      totals += "; %d DNS answers checked, all correct".formatted(dnsAnswers.get());
     }
+    if (convergenceTimes.isEmpty()) {
+      return totals;
+    }
+    var times = convergenceTimes();
+    return "%s; record convergence after faults stopped: p50 %.1f s, p99 %.1f s, max %.1f s"
+        .formatted(totals, times.p50Seconds(), times.p99Seconds(), times.maxSeconds());
+  }
 
-    /**
-     * Returns the quantiles of the time that records took to converge after faults stopped, over
-     * all passed scenarios.
-     */
-    public synchronized Quantiles convergenceTimes() {
-        return Quantiles.ofMillis(convergenceTimes);
-    }
+  private synchronized void recordPassed(SimulationResult.Passed result) {
+    passed.incrementAndGet();
+    events.addAndGet(result.events());
+    dnsAnswers.addAndGet(result.dnsAnswers());
+    convergenceTimes.add(result.convergedMillis());
+  }
 
-    /**
-     * Returns a one-line summary of the scenarios that have passed so far, including record
-     * convergence times.
-     */
-    public synchronized String summary() {
-        var totals =
-                "%d scenarios passed, starting at seed %d; %d events"
-                        .formatted(passed.get(), first, events.get());
-        if (dnsAnswers.get() > 0) {
-            totals += "; %d DNS answers checked, all correct".formatted(dnsAnswers.get());
-        }
-        if (convergenceTimes.isEmpty()) {
-            return totals;
-        }
-        var times = convergenceTimes();
-        return "%s; record convergence after faults stopped: p50 %.1f s, p99 %.1f s, max %.1f s"
-                .formatted(totals, times.p50Seconds(), times.p99Seconds(), times.maxSeconds());
+  private synchronized void recordFailure(SimulationResult.Failed failure) {
+    if (failed == null) {
+      failed = failure;
     }
+  }
 
-    private synchronized void recordPassed(SimulationResult.Passed result) {
-        passed.incrementAndGet();
-        events.addAndGet(result.events());
-        dnsAnswers.addAndGet(result.dnsAnswers());
-        convergenceTimes.add(result.convergedMillis());
+  private void work() {
+    while (failed == null && !shouldStop.getAsBoolean()) {
+      long seed = next.getAndIncrement();
+      if (seed > to) {
+        return;
+      }
+      switch (Simulation.run(scenarios.apply(seed), BugInjectionHooks.PRODUCTION, 0)) {
+        case SimulationResult.Passed result -> recordPassed(result);
+        case SimulationResult.Failed failure -> recordFailure(failure);
+      }
+      long now = System.nanoTime();
+      long lastProgress = lastProgressAt.get();
+      if (now - lastProgress > PROGRESS_NANOS && lastProgressAt.compareAndSet(lastProgress, now)) {
+        progress.accept("%s (at seed %d)".formatted(summary(), seed));
+      }
     }
-
-    private synchronized void recordFailure(SimulationResult.Failed failure) {
-        if (failed == null) {
-            failed = failure;
-        }
-    }
-
-    private void work() {
-        while (failed == null && !shouldStop.getAsBoolean()) {
-            long seed = next.getAndIncrement();
-            if (seed > to) {
-                return;
-            }
-            switch (Simulation.run(scenarios.apply(seed), BugInjectionHooks.PRODUCTION, 0)) {
-                case SimulationResult.Passed result -> recordPassed(result);
-                case SimulationResult.Failed failure -> recordFailure(failure);
-            }
-            long now = System.nanoTime();
-            long lastProgress = lastProgressAt.get();
-            if (now - lastProgress > PROGRESS_NANOS
-                    && lastProgressAt.compareAndSet(lastProgress, now)) {
-                progress.accept("%s (at seed %d)".formatted(summary(), seed));
-            }
-        }
-    }
+  }
 }

@@ -19,54 +19,54 @@ import org.jspecify.annotations.Nullable;
  *     core may catch it
  */
 record Mutant(String name, String breaks, Path file, String from, String to, @Nullable Path test) {
-    private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
+  private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
 
-    /** Reads a list of mutants. The header of {@code mutants.txt} describes the format. */
-    static List<Mutant> read(Path list) throws IOException {
-        var mutants = new ArrayList<Mutant>();
-        for (var block : BLOCK.splitAsStream(Files.readString(list)).toList()) {
-            if (!block.startsWith("#")) {
-                mutants.add(parse(block));
-            }
-        }
-        return mutants;
+  /** Reads a list of mutants. The header of {@code mutants.txt} describes the format. */
+  static List<Mutant> read(Path list) throws IOException {
+    var mutants = new ArrayList<Mutant>();
+    for (var block : BLOCK.splitAsStream(Files.readString(list)).toList()) {
+      if (!block.startsWith("#")) {
+        mutants.add(parse(block));
+      }
     }
+    return mutants;
+  }
 
-    private static Mutant parse(String block) {
-        var lines = block.lines().toList();
-        var from = new ArrayList<String>();
-        var to = new ArrayList<String>();
-        Path test = null;
-        for (var line : lines.subList(3, lines.size())) {
-            if (line.startsWith("?")) {
-                test = Path.of(line.substring(1).strip());
-            } else if (line.startsWith("-")) {
-                from.add(line.substring(1));
-            } else if (line.startsWith("+")) {
-                to.add(line.substring(1));
-            } else if (!line.isBlank()) {
-                throw new IllegalArgumentException("line does not start with ?, - or +: " + line);
-            }
-        }
-        return new Mutant(
-                lines.get(0).strip(),
-                lines.get(1).strip(),
-                Path.of(lines.get(2).strip()),
-                String.join("\n", from),
-                String.join("\n", to),
-                test);
+  private static Mutant parse(String block) {
+    var lines = block.lines().toList();
+    var from = new ArrayList<String>();
+    var to = new ArrayList<String>();
+    Path test = null;
+    for (var line : lines.subList(3, lines.size())) {
+      if (line.startsWith("?")) {
+        test = Path.of(line.substring(1).strip());
+      } else if (line.startsWith("-")) {
+        from.add(line.substring(1));
+      } else if (line.startsWith("+")) {
+        to.add(line.substring(1));
+      } else if (!line.isBlank()) {
+        throw new IllegalArgumentException("line does not start with ?, - or +: " + line);
+      }
     }
+    return new Mutant(
+        lines.get(0).strip(),
+        lines.get(1).strip(),
+        Path.of(lines.get(2).strip()),
+        String.join("\n", from),
+        String.join("\n", to),
+        test);
+  }
 
-    /** Returns the content of the source file with the mutation applied. */
-    String source(Path project) throws IOException {
-        var source = Files.readString(project.resolve(file));
-        int at = source.indexOf(from);
-        if (at < 0 || source.indexOf(from, at + 1) >= 0) {
-            throw new IOException(
-                    ("mutant %s: the text to replace does not occur exactly once in"
-                                    + " %s; update mutants.txt")
-                            .formatted(name, file));
-        }
-        return source.substring(0, at) + to + source.substring(at + from.length());
+  /** Returns the content of the source file with the mutation applied. */
+  String source(Path project) throws IOException {
+    var source = Files.readString(project.resolve(file));
+    int at = source.indexOf(from);
+    if (at < 0 || source.indexOf(from, at + 1) >= 0) {
+      throw new IOException(
+          ("mutant %s: the text to replace does not occur exactly once in"
+                  + " %s; update mutants.txt")
+              .formatted(name, file));
     }
+    return source.substring(0, at) + to + source.substring(at + from.length());
+  }
 }

@@ -18,64 +18,60 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * argument or, if the argument is empty, the tests of the core with the fastest first.
  */
 public final class MutantTestRunner {
-    static final int ALL_PASSED = 0;
-    static final int CAUGHT = 3;
-    static final String FAILURE_PREFIX = "caught by: ";
+  static final int ALL_PASSED = 0;
+  static final int CAUGHT = 3;
+  static final String FAILURE_PREFIX = "caught by: ";
 
-    private MutantTestRunner() {}
+  private MutantTestRunner() {}
 
-    public static void main(String[] arguments) {
-        if (!arguments[0].isEmpty()) {
-            run(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(arguments[0])));
-            System.exit(ALL_PASSED);
-        }
-        run(
-                LauncherDiscoveryRequestBuilder.request()
-                        .selectors(
-                                selectPackage("io.selvedge.replication"),
-                                selectPackage("io.selvedge.plan"),
-                                selectPackage("io.selvedge.paths"),
-                                selectPackage("io.selvedge.node.core"))
-                        .filters(
-                                ClassNameFilter.includeClassNamePatterns(
-                                        ".*(Test|Properties|Simulation)")));
-        System.setProperty("selvedge.sim.fixed", "60");
-        System.setProperty("selvedge.sim.calm", "30");
-        run(
-                LauncherDiscoveryRequestBuilder.request()
-                        .selectors(
-                                selectPackage("io.selvedge.node.store"),
-                                selectClass("io.selvedge.sim.SimulationIT"))
-                        .filters(ClassNameFilter.includeClassNamePatterns(".*(Test|Properties)")));
-        System.exit(ALL_PASSED);
+  public static void main(String[] arguments) {
+    if (!arguments[0].isEmpty()) {
+      run(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(arguments[0])));
+      System.exit(ALL_PASSED);
     }
+    run(
+        LauncherDiscoveryRequestBuilder.request()
+            .selectors(
+                selectPackage("io.selvedge.replication"),
+                selectPackage("io.selvedge.plan"),
+                selectPackage("io.selvedge.paths"),
+                selectPackage("io.selvedge.node.core"))
+            .filters(ClassNameFilter.includeClassNamePatterns(".*(Test|Properties|Simulation)")));
+    System.setProperty("selvedge.sim.fixed", "60");
+    System.setProperty("selvedge.sim.calm", "30");
+    run(
+        LauncherDiscoveryRequestBuilder.request()
+            .selectors(
+                selectPackage("io.selvedge.node.store"),
+                selectClass("io.selvedge.sim.SimulationIT"))
+            .filters(ClassNameFilter.includeClassNamePatterns(".*(Test|Properties)")));
+    System.exit(ALL_PASSED);
+  }
 
-    private static void run(LauncherDiscoveryRequestBuilder request) {
-        LauncherDiscoveryRequest built = request.build();
-        LauncherFactory.create().execute(built, new ExitOnFirstFailure());
-    }
+  private static void run(LauncherDiscoveryRequestBuilder request) {
+    LauncherDiscoveryRequest built = request.build();
+    LauncherFactory.create().execute(built, new ExitOnFirstFailure());
+  }
 
-    private static final class ExitOnFirstFailure implements TestExecutionListener {
-        @Override
-        public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-            if (result.getStatus() == TestExecutionResult.Status.FAILED) {
-                var name = test.getUniqueIdObject().getSegments();
-                var message =
-                        String.valueOf(result.getThrowable().map(Throwable::getMessage).orElse(""));
-                System.out.println(
-                        FAILURE_PREFIX
-                                + String.join(
-                                        " ",
-                                        name.stream()
-                                                .skip(1)
-                                                .map(segment ->
-                                                        segment.getValue().replaceAll(".*\\.", ""))
-                                                .toList())
-                                + ": "
-                                + message.lines().findFirst().orElse(""));
-                System.out.flush();
-                Runtime.getRuntime().halt(CAUGHT);
-            }
-        }
+  private static final class ExitOnFirstFailure implements TestExecutionListener {
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+      if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+        var name = test.getUniqueIdObject().getSegments();
+        var message = String.valueOf(result.getThrowable().map(Throwable::getMessage).orElse(""));
+        System.out.println(
+            FAILURE_PREFIX
+                + String.join(
+                    " ",
+                    name.stream()
+                        .skip(1)
+                        .map(segment -> segment.getValue().replaceAll(".*\\.", ""))
+                        .toList())
+                + ": "
+                + message.lines().findFirst().orElse(""));
+        System.out.flush();
+        Runtime.getRuntime().halt(CAUGHT);
+      }
     }
+  }
 }

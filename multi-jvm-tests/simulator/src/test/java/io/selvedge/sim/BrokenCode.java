@@ -28,217 +28,210 @@ import java.util.stream.Stream;
 
 /** Variants of the code under test that each contain one deliberate bug. */
 final class BrokenCode {
-    private BrokenCode() {}
+  private BrokenCode() {}
 
-    /** A variant that computes the plan from other records than those that the node trusts. */
-    private interface WrongRecords extends BugInjectionHooks {
-        List<DecodedRecord> distort(List<DecodedRecord> records, RecordPublicKey authority);
+  /** A variant that computes the plan from other records than those that the node trusts. */
+  private interface WrongRecords extends BugInjectionHooks {
+    List<DecodedRecord> distort(List<DecodedRecord> records, RecordPublicKey authority);
 
-        @Override
-        default Function<View, Plan> planner(SimNode node) {
-            var correct = BugInjectionHooks.super.planner(node);
-            return _ -> {
-                var records = node.records().decoded();
-                var authority =
-                        records.stream()
-                                .filter(each -> each.payload() instanceof Payload.FabricSettings)
-                                .findFirst()
-                                .orElseThrow()
-                                .header()
-                                .writer();
-                return correct.apply(View.of(distort(records, authority), node.cluster().root()));
-            };
-        }
+    @Override
+    default Function<View, Plan> planner(SimNode node) {
+      var correct = BugInjectionHooks.super.planner(node);
+      return _ -> {
+        var records = node.records().decoded();
+        var authority =
+            records.stream()
+                .filter(each -> each.payload() instanceof Payload.FabricSettings)
+                .findFirst()
+                .orElseThrow()
+                .header()
+                .writer();
+        return correct.apply(View.of(distort(records, authority), node.cluster().root()));
+      };
     }
+  }
 
-    /** A variant that modifies the plan that the correct code computes. */
-    private interface WrongPlan extends BugInjectionHooks {
-        Plan distort(Plan plan);
+  /** A variant that modifies the plan that the correct code computes. */
+  private interface WrongPlan extends BugInjectionHooks {
+    Plan distort(Plan plan);
 
-        @Override
-        default Function<View, Plan> planner(SimNode node) {
-            return BugInjectionHooks.super.planner(node).andThen(this::distort);
-        }
+    @Override
+    default Function<View, Plan> planner(SimNode node) {
+      return BugInjectionHooks.super.planner(node).andThen(this::distort);
     }
+  }
 
-    /** A variant that changes the order in which effects are executed. */
-    private interface WrongEffectOrder extends BugInjectionHooks {
-        Predicate<ReplicaEffect> first();
+  /** A variant that changes the order in which effects are executed. */
+  private interface WrongEffectOrder extends BugInjectionHooks {
+    Predicate<ReplicaEffect> first();
 
-        @Override
-        default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
-            return Stream.concat(
-                            effects.stream().filter(first()),
-                            effects.stream().filter(first().negate()))
-                    .toList();
-        }
+    @Override
+    default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
+      return Stream.concat(
+              effects.stream().filter(first()), effects.stream().filter(first().negate()))
+          .toList();
     }
+  }
 
-    /**
-     * Returns code that ignores revocations. It also keeps using deleted records, because a node
-     * deletes a grant as soon as its key is revoked.
-     */
-    static BugInjectionHooks thatForgetsRevocations() {
-        var everStored = new HashMap<RecordSlot, DecodedRecord>();
-        return (WrongRecords)
-                (records, _) -> {
-                    records.stream()
-                            .filter(each ->
-                                    !(each.payload() instanceof Payload.Revocation)
-                                            && !(each.payload() instanceof Payload.Roster))
-                            .forEach(each -> everStored.put(slot(each.header()), each));
-                    return List.copyOf(everStored.values());
-                };
-    }
-
-    private static RecordSlot slot(RecordHeader header) {
-        return new RecordSlot(header.scope(), header.type(), header.subject(), header.writer());
-    }
-
-    static BugInjectionHooks thatAllowsAllPodTraffic() {
-        return (WrongPlan)
-                plan -> {
-                    if (plan.filter().isEmpty()) {
-                        return plan;
-                    }
-                    var filter = new TreeMap<>(plan.filter());
-                    var reason = filter.firstEntry().getValue().reason();
-                    for (int from = 0; from < 4; from++) {
-                        for (int to = 0; to < 4; to++) {
-                            var pair = new FilterResource.AllowedCidrPair(pods(from), pods(to));
-                            filter.put(pair.key(), new PlannedResource<>(pair, reason));
-                        }
-                    }
-                    return withFilter(plan, filter);
-                };
-    }
-
-    /**
-     * Returns code that treats the highest version of a node's grant as signed by the authority,
-     * regardless of its actual writer.
-     */
-    static BugInjectionHooks thatTrustsAnyGrant() {
-        return (WrongRecords)
-                (records, authority) -> {
-                    var grants = new TreeMap<Subject, DecodedRecord>();
-                    records.stream()
-                            .filter(each -> each.payload() instanceof Payload.NodeGrant)
-                            .sorted(Comparator.comparing(each -> each.header().version()))
-                            .forEach(each -> grants.put(each.header().subject(), each));
-                    return Stream.concat(
-                                    records.stream()
-                                            .filter(each ->
-                                                    !(each.payload() instanceof Payload.NodeGrant)),
-                                    grants.values().stream()
-                                            .map(each -> withWriter(authority, each)))
-                            .toList();
-                };
-    }
-
-    static BugInjectionHooks thatTrustsAnySignature() {
-        return new BugInjectionHooks() {
-            @Override
-            public boolean trustsAnySignature() {
-                return true;
-            }
+  /**
+   * Returns code that ignores revocations. It also keeps using deleted records, because a node
+   * deletes a grant as soon as its key is revoked.
+   */
+  static BugInjectionHooks thatForgetsRevocations() {
+    var everStored = new HashMap<RecordSlot, DecodedRecord>();
+    return (WrongRecords)
+        (records, _) -> {
+          records.stream()
+              .filter(each ->
+                  !(each.payload() instanceof Payload.Revocation)
+                      && !(each.payload() instanceof Payload.Roster))
+              .forEach(each -> everStored.put(slot(each.header()), each));
+          return List.copyOf(everStored.values());
         };
-    }
+  }
 
-    static BugInjectionHooks thatOmitsUnreachableRoutes() {
-        return (WrongPlan)
-                plan -> {
-                    var ip = new TreeMap<>(plan.ip());
-                    ip.values()
-                            .removeIf(each ->
-                                    each.resource() instanceof IpResource.Route route
-                                            && route.failsClosed());
-                    return new Plan(
-                            plan.self(),
-                            plan.ownAddress(),
-                            ip,
-                            plan.filter(),
-                            plan.cni(),
-                            plan.relay(),
-                            plan.direct(),
-                            plan.peers(),
-                            plan.cloud());
-                };
-    }
+  private static RecordSlot slot(RecordHeader header) {
+    return new RecordSlot(header.scope(), header.type(), header.subject(), header.writer());
+  }
 
-    static BugInjectionHooks thatRelaysWithoutEndToEndTunnels() {
-        return (WrongPlan)
-                plan -> {
-                    var filter = new TreeMap<>(plan.filter());
-                    filter.values()
-                            .removeIf(
-                                    each -> each.resource() instanceof FilterResource.EndToEndCidr);
-                    return withFilter(plan, filter);
-                };
-    }
-
-    static BugInjectionHooks thatInstallsNoFilter() {
-        return (WrongPlan) plan -> withFilter(plan, new TreeMap<>());
-    }
-
-    static BugInjectionHooks thatStoresNothing() {
-        return new BugInjectionHooks() {
-            @Override
-            public boolean persistsRecords() {
-                return false;
+  static BugInjectionHooks thatAllowsAllPodTraffic() {
+    return (WrongPlan)
+        plan -> {
+          if (plan.filter().isEmpty()) {
+            return plan;
+          }
+          var filter = new TreeMap<>(plan.filter());
+          var reason = filter.firstEntry().getValue().reason();
+          for (int from = 0; from < 4; from++) {
+            for (int to = 0; to < 4; to++) {
+              var pair = new FilterResource.AllowedCidrPair(pods(from), pods(to));
+              filter.put(pair.key(), new PlannedResource<>(pair, reason));
             }
+          }
+          return withFilter(plan, filter);
         };
-    }
+  }
 
-    static BugInjectionHooks thatReservesNoVersions() {
-        return new BugInjectionHooks() {
-            @Override
-            public boolean persistsReservations() {
-                return false;
-            }
+  /**
+   * Returns code that treats the highest version of a node's grant as signed by the authority,
+   * regardless of its actual writer.
+   */
+  static BugInjectionHooks thatTrustsAnyGrant() {
+    return (WrongRecords)
+        (records, authority) -> {
+          var grants = new TreeMap<Subject, DecodedRecord>();
+          records.stream()
+              .filter(each -> each.payload() instanceof Payload.NodeGrant)
+              .sorted(Comparator.comparing(each -> each.header().version()))
+              .forEach(each -> grants.put(each.header().subject(), each));
+          return Stream.concat(
+                  records.stream().filter(each -> !(each.payload() instanceof Payload.NodeGrant)),
+                  grants.values().stream().map(each -> withWriter(authority, each)))
+              .toList();
         };
-    }
+  }
 
-    static BugInjectionHooks thatSendsBeforeItStores() {
-        return (WrongEffectOrder) () -> ReplicaEffect.Send.class::isInstance;
-    }
+  static BugInjectionHooks thatTrustsAnySignature() {
+    return new BugInjectionHooks() {
+      @Override
+      public boolean trustsAnySignature() {
+        return true;
+      }
+    };
+  }
 
-    static BugInjectionHooks thatSendsNothing() {
-        return new BugInjectionHooks() {
-            @Override
-            public boolean executes(ReplicaEffect effect) {
-                return !(effect instanceof ReplicaEffect.Send);
-            }
+  static BugInjectionHooks thatOmitsUnreachableRoutes() {
+    return (WrongPlan)
+        plan -> {
+          var ip = new TreeMap<>(plan.ip());
+          ip.values()
+              .removeIf(
+                  each -> each.resource() instanceof IpResource.Route route && route.failsClosed());
+          return new Plan(
+              plan.self(),
+              plan.ownAddress(),
+              ip,
+              plan.filter(),
+              plan.cni(),
+              plan.relay(),
+              plan.direct(),
+              plan.peers(),
+              plan.cloud());
         };
-    }
+  }
 
-    private static DecodedRecord withWriter(RecordPublicKey writer, DecodedRecord original) {
-        var header = original.header();
-        return new DecodedRecord(
-                new RecordHeader(
-                        header.type(),
-                        header.subject(),
-                        writer,
-                        header.scope(),
-                        header.version(),
-                        header.publication()),
-                original.payload());
-    }
+  static BugInjectionHooks thatRelaysWithoutEndToEndTunnels() {
+    return (WrongPlan)
+        plan -> {
+          var filter = new TreeMap<>(plan.filter());
+          filter.values().removeIf(each -> each.resource() instanceof FilterResource.EndToEndCidr);
+          return withFilter(plan, filter);
+        };
+  }
 
-    private static Cidr pods(int node) {
-        return Cidr.parse("10.244." + node + ".0/24");
-    }
+  static BugInjectionHooks thatInstallsNoFilter() {
+    return (WrongPlan) plan -> withFilter(plan, new TreeMap<>());
+  }
 
-    private static Plan withFilter(
-            Plan plan, SortedMap<String, PlannedResource<FilterResource>> filter) {
-        return new Plan(
-                plan.self(),
-                plan.ownAddress(),
-                plan.ip(),
-                filter,
-                plan.cni(),
-                plan.relay(),
-                plan.direct(),
-                plan.peers(),
-                plan.cloud());
-    }
+  static BugInjectionHooks thatStoresNothing() {
+    return new BugInjectionHooks() {
+      @Override
+      public boolean persistsRecords() {
+        return false;
+      }
+    };
+  }
+
+  static BugInjectionHooks thatReservesNoVersions() {
+    return new BugInjectionHooks() {
+      @Override
+      public boolean persistsReservations() {
+        return false;
+      }
+    };
+  }
+
+  static BugInjectionHooks thatSendsBeforeItStores() {
+    return (WrongEffectOrder) () -> ReplicaEffect.Send.class::isInstance;
+  }
+
+  static BugInjectionHooks thatSendsNothing() {
+    return new BugInjectionHooks() {
+      @Override
+      public boolean executes(ReplicaEffect effect) {
+        return !(effect instanceof ReplicaEffect.Send);
+      }
+    };
+  }
+
+  private static DecodedRecord withWriter(RecordPublicKey writer, DecodedRecord original) {
+    var header = original.header();
+    return new DecodedRecord(
+        new RecordHeader(
+            header.type(),
+            header.subject(),
+            writer,
+            header.scope(),
+            header.version(),
+            header.publication()),
+        original.payload());
+  }
+
+  private static Cidr pods(int node) {
+    return Cidr.parse("10.244." + node + ".0/24");
+  }
+
+  private static Plan withFilter(
+      Plan plan, SortedMap<String, PlannedResource<FilterResource>> filter) {
+    return new Plan(
+        plan.self(),
+        plan.ownAddress(),
+        plan.ip(),
+        filter,
+        plan.cni(),
+        plan.relay(),
+        plan.direct(),
+        plan.peers(),
+        plan.cloud());
+  }
 }

@@ -30,130 +30,127 @@ import org.junit.jupiter.api.Test;
 
 /** Tests four connectors with edges whose NATs make all their traffic use the connectors. */
 class ConnectorScaleOutSimulationTest {
-    private static final List<Integer> CONNECTORS = List.of(0, 1, 2, 3);
-    private static final List<Integer> EDGES = IntStream.range(4, 12).boxed().toList();
+  private static final List<Integer> CONNECTORS = List.of(0, 1, 2, 3);
+  private static final List<Integer> EDGES = IntStream.range(4, 12).boxed().toList();
 
-    @SuppressWarnings("NullAway.Init") // start() sets it
-    private SimulatedFabric world;
+  @SuppressWarnings("NullAway.Init") // start() sets it
+  private SimulatedFabric world;
 
-    @Test
-    void addingAndDrainingConnectorMovesOnlyItsEdgesWithoutLoss() {
-        start(
-                new ScenarioEvent.ConnectorDrained(0, 3, true),
-                new ScenarioEvent.ConnectorDrained(40_000, 3, false),
-                new ScenarioEvent.ConnectorDrained(80_000, 3, true));
-        assertThat(world.scenario().isFaultFree()).as("every event checks connectivity").isTrue();
+  @Test
+  void addingAndDrainingConnectorMovesOnlyItsEdgesWithoutLoss() {
+    start(
+        new ScenarioEvent.ConnectorDrained(0, 3, true),
+        new ScenarioEvent.ConnectorDrained(40_000, 3, false),
+        new ScenarioEvent.ConnectorDrained(80_000, 3, true));
+    assertThat(world.scenario().isFaultFree()).as("every event checks connectivity").isTrue();
 
-        var before = tunnelsAt(39_000);
-        assertThat(before.values()).allMatch(used -> used.size() == 2 && !used.contains(3));
-        var added = tunnelsAt(79_000);
-        assertThat(added.values())
-                .allMatch(used -> used.size() == 2)
-                .anyMatch(used -> used.contains(3));
-        added.forEach((edge, used) ->
-                assertThat(before.get(edge))
-                        .containsAll(used.stream().filter(each -> each != 3).toList()));
-        assertThat(tunnelsAt(120_000)).isEqualTo(before);
+    var before = tunnelsAt(39_000);
+    assertThat(before.values()).allMatch(used -> used.size() == 2 && !used.contains(3));
+    var added = tunnelsAt(79_000);
+    assertThat(added.values())
+        .allMatch(used -> used.size() == 2)
+        .anyMatch(used -> used.contains(3));
+    added.forEach((edge, used) ->
+        assertThat(before.get(edge)).containsAll(used.stream().filter(each -> each != 3).toList()));
+    assertThat(tunnelsAt(120_000)).isEqualTo(before);
+  }
+
+  @Test
+  void edgeReplacesOneOrBothConnectorsAndReturns() {
+    start(
+        new ScenarioEvent.NodeIsolated(30_000, 1),
+        new ScenarioEvent.NodeIsolated(30_000, 3),
+        new ScenarioEvent.NodeReconnected(200_000, 1),
+        new ScenarioEvent.NodeReconnected(200_000, 3));
+    var before = tunnelsAt(29_000);
+    assertThat(before.values()).contains(Set.of(1, 3));
+
+    runUntil(60_000);
+    assertEdgesReachEachOther();
+    assertThat(tunnelsAt(199_000).values()).containsOnly(Set.of(0, 2));
+    assertThat(tunnelsAt(270_000)).isEqualTo(before);
+  }
+
+  @Test
+  void edgeThatMissedDrainAndRemovalOfItsConnectorsFindsOthers() {
+    var events = new ArrayList<ScenarioEvent>();
+    EDGES.forEach(edge -> events.add(new ScenarioEvent.NodeIsolated(30_000, edge)));
+    for (int connector : List.of(1, 3)) {
+      events.add(new ScenarioEvent.ConnectorDrained(35_000, connector, true));
+      events.add(new ScenarioEvent.NodeIsolated(40_000, connector));
     }
+    EDGES.forEach(edge -> events.add(new ScenarioEvent.NodeReconnected(100_000, edge)));
+    start(events.toArray(ScenarioEvent[]::new));
 
-    @Test
-    void edgeReplacesOneOrBothConnectorsAndReturns() {
-        start(
-                new ScenarioEvent.NodeIsolated(30_000, 1),
-                new ScenarioEvent.NodeIsolated(30_000, 3),
-                new ScenarioEvent.NodeReconnected(200_000, 1),
-                new ScenarioEvent.NodeReconnected(200_000, 3));
-        var before = tunnelsAt(29_000);
-        assertThat(before.values()).contains(Set.of(1, 3));
+    assertThat(tunnelsAt(160_000).values()).containsOnly(Set.of(0, 2));
+  }
 
-        runUntil(60_000);
-        assertEdgesReachEachOther();
-        assertThat(tunnelsAt(199_000).values()).containsOnly(Set.of(0, 2));
-        assertThat(tunnelsAt(270_000)).isEqualTo(before);
+  private void start(ScenarioEvent... events) {
+    var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
+    var nodes = new ArrayList<ScenarioNode>();
+    CONNECTORS.forEach(_ -> nodes.add(new ScenarioNode(0, true, 0)));
+    for (int edge : EDGES) {
+      nodes.add(new ScenarioNode(sites.size(), false, 100L * edge));
+      sites.add(new SiteSpec(60_001, true));
     }
+    var scenario =
+        new Scenario(
+            1,
+            sites,
+            nodes,
+            List.of(new TreeSet<>(EDGES)),
+            LinkFaults.NONE,
+            List.of(events),
+            300_000,
+            0);
+    world = new SimulatedFabric(scenario, BugInjectionHooks.PRODUCTION, new EventTrace(0));
+    world.observer(new SafetyInvariants(world));
+    new ScenarioRunner(world).schedule();
+  }
 
-    @Test
-    void edgeThatMissedDrainAndRemovalOfItsConnectorsFindsOthers() {
-        var events = new ArrayList<ScenarioEvent>();
-        EDGES.forEach(edge -> events.add(new ScenarioEvent.NodeIsolated(30_000, edge)));
-        for (int connector : List.of(1, 3)) {
-            events.add(new ScenarioEvent.ConnectorDrained(35_000, connector, true));
-            events.add(new ScenarioEvent.NodeIsolated(40_000, connector));
-        }
-        EDGES.forEach(edge -> events.add(new ScenarioEvent.NodeReconnected(100_000, edge)));
-        start(events.toArray(ScenarioEvent[]::new));
-
-        assertThat(tunnelsAt(160_000).values()).containsOnly(Set.of(0, 2));
+  /** Returns the connectors to which each edge has a tunnel, and checks its connectivity. */
+  private Map<Integer, Set<Integer>> tunnelsAt(long millis) {
+    runUntil(millis);
+    assertEdgesReachEachOther();
+    var tunnels = new TreeMap<Integer, Set<Integer>>();
+    for (int edge : EDGES) {
+      tunnels.put(
+          edge,
+          world.nodes().get(edge).host().relay().sas().stream()
+              .filter(SimIkeSa::isUsable)
+              .map(sa -> Integer.valueOf(sa.connection().remoteId().substring(1)))
+              .collect(Collectors.toSet()));
     }
+    return tunnels;
+  }
 
-    private void start(ScenarioEvent... events) {
-        var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
-        var nodes = new ArrayList<ScenarioNode>();
-        CONNECTORS.forEach(_ -> nodes.add(new ScenarioNode(0, true, 0)));
-        for (int edge : EDGES) {
-            nodes.add(new ScenarioNode(sites.size(), false, 100L * edge));
-            sites.add(new SiteSpec(60_001, true));
-        }
-        var scenario =
-                new Scenario(
-                        1,
-                        sites,
-                        nodes,
-                        List.of(new TreeSet<>(EDGES)),
-                        LinkFaults.NONE,
-                        List.of(events),
-                        300_000,
-                        0);
-        world = new SimulatedFabric(scenario, BugInjectionHooks.PRODUCTION, new EventTrace(0));
-        world.observer(new SafetyInvariants(world));
-        new ScenarioRunner(world).schedule();
+  private void assertEdgesReachEachOther() {
+
+    for (int from : EDGES) {
+      for (int to :
+          Stream.concat(Stream.of(0, 2), EDGES.stream()).filter(each -> each != from).toList()) {
+        assertThat(List.of(send(from, to), send(to, from)))
+            .as("between %d and %d at %d ms", from, to, world.timeline().now())
+            .allMatch(PacketVerdict.Delivered.class::isInstance);
+      }
     }
+  }
 
-    /** Returns the connectors to which each edge has a tunnel, and checks its connectivity. */
-    private Map<Integer, Set<Integer>> tunnelsAt(long millis) {
-        runUntil(millis);
-        assertEdgesReachEachOther();
-        var tunnels = new TreeMap<Integer, Set<Integer>>();
-        for (int edge : EDGES) {
-            tunnels.put(
-                    edge,
-                    world.nodes().get(edge).host().relay().sas().stream()
-                            .filter(SimIkeSa::isUsable)
-                            .map(sa -> Integer.valueOf(sa.connection().remoteId().substring(1)))
-                            .collect(Collectors.toSet()));
-        }
-        return tunnels;
+  private PacketVerdict send(int from, int to) {
+    var pods = world.scenario().podCidr(0);
+    var packet =
+        new OverlayPacket(
+            pods.block(24, from).gateway(),
+            pods.block(24, to).gateway(),
+            OverlayPacket.Kind.POD,
+            84,
+            null);
+    return world.packetTracer().send(from, packet);
+  }
+
+  private void runUntil(long millis) {
+    while (world.step(millis)) {
+      // each step advances the simulation
     }
-
-    private void assertEdgesReachEachOther() {
-
-        for (int from : EDGES) {
-            for (int to :
-                    Stream.concat(Stream.of(0, 2), EDGES.stream())
-                            .filter(each -> each != from)
-                            .toList()) {
-                assertThat(List.of(send(from, to), send(to, from)))
-                        .as("between %d and %d at %d ms", from, to, world.timeline().now())
-                        .allMatch(PacketVerdict.Delivered.class::isInstance);
-            }
-        }
-    }
-
-    private PacketVerdict send(int from, int to) {
-        var pods = world.scenario().podCidr(0);
-        var packet =
-                new OverlayPacket(
-                        pods.block(24, from).gateway(),
-                        pods.block(24, to).gateway(),
-                        OverlayPacket.Kind.POD,
-                        84,
-                        null);
-        return world.packetTracer().send(from, packet);
-    }
-
-    private void runUntil(long millis) {
-        while (world.step(millis)) {
-            // each step advances the simulation
-        }
-    }
+  }
 }

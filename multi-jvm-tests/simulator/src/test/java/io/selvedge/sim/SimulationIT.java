@@ -24,90 +24,90 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulator")
 class SimulationIT {
-    /** The number of fixed seeds. */
-    private static final int FIXED_SEED_COUNT =
-            Integer.getInteger("selvedge.sim.fixed", TestRunSettings.isFull() ? 300 : 20);
+  /** The number of fixed seeds. */
+  private static final int FIXED_SEED_COUNT =
+      Integer.getInteger("selvedge.sim.fixed", TestRunSettings.isFull() ? 300 : 20);
 
-    /** The number of simulations without faults. */
-    private static final int FAULT_FREE_SEED_COUNT =
-            Integer.getInteger("selvedge.sim.calm", TestRunSettings.isFull() ? 30 : 3);
+  /** The number of simulations without faults. */
+  private static final int FAULT_FREE_SEED_COUNT =
+      Integer.getInteger("selvedge.sim.calm", TestRunSettings.isFull() ? 30 : 3);
 
-    /**
-     * The maximum 99th percentile of the time from the last healed fault until all replicas agree,
-     * including simulations with packet loss.
-     */
-    private static final double MAX_CONVERGENCE_P99_SECONDS = 10;
+  /**
+   * The maximum 99th percentile of the time from the last healed fault until all replicas agree,
+   * including simulations with packet loss.
+   */
+  private static final double MAX_CONVERGENCE_P99_SECONDS = 10;
 
-    private static final int SHRINK_RUNS = 200;
+  private static final int SHRINK_RUNS = 200;
 
-    @Test
-    void violatesNoInvariantWithRegressionSeeds() throws IOException {
-        for (long seed : regressions()) {
-            if (Simulation.of(seed) instanceof SimulationResult.Failed failed) {
-                assertNoViolation(failed);
-            }
-        }
+  @Test
+  void violatesNoInvariantWithRegressionSeeds() throws IOException {
+    for (long seed : regressions()) {
+      if (Simulation.of(seed) instanceof SimulationResult.Failed failed) {
+        assertNoViolation(failed);
+      }
     }
+  }
 
-    @Test
-    void violatesNoInvariantWithFixedSeeds() throws IOException {
-        var sweep = new MultiSeedSimulation(1, FIXED_SEED_COUNT, SimulationIT::print);
-        assertNoViolation(sweep.run());
-        assertThat(sweep.passed()).isEqualTo(FIXED_SEED_COUNT);
-        assertThat(sweep.convergenceTimes().p99Seconds())
-                .isLessThanOrEqualTo(MAX_CONVERGENCE_P99_SECONDS);
-    }
+  @Test
+  void violatesNoInvariantWithFixedSeeds() throws IOException {
+    var sweep = new MultiSeedSimulation(1, FIXED_SEED_COUNT, SimulationIT::print);
+    assertNoViolation(sweep.run());
+    assertThat(sweep.passed()).isEqualTo(FIXED_SEED_COUNT);
+    assertThat(sweep.convergenceTimes().p99Seconds())
+        .isLessThanOrEqualTo(MAX_CONVERGENCE_P99_SECONDS);
+  }
 
-    @Test
-    void losesNoConnectionWithoutFaults() throws IOException {
-        for (long seed = 1; seed <= FAULT_FREE_SEED_COUNT; seed++) {
-            if (Simulation.run(ScenarioGenerator.faultFree(seed), BugInjectionHooks.PRODUCTION, 0)
-                    instanceof SimulationResult.Failed failed) {
-                assertNoViolation(failed);
-            }
-        }
+  @Test
+  void losesNoConnectionWithoutFaults() throws IOException {
+    for (long seed = 1; seed <= FAULT_FREE_SEED_COUNT; seed++) {
+      if (Simulation.run(ScenarioGenerator.faultFree(seed), BugInjectionHooks.PRODUCTION, 0)
+          instanceof SimulationResult.Failed failed) {
+        assertNoViolation(failed);
+      }
     }
+  }
 
-    @Test
-    void sameSeedProducesSameOutcome() {
-        for (long seed = 1; seed <= 3; seed++) {
-            assertThat(Simulation.of(seed)).isEqualTo(Simulation.of(seed));
-        }
+  @Test
+  void sameSeedProducesSameOutcome() {
+    for (long seed = 1; seed <= 3; seed++) {
+      assertThat(Simulation.of(seed)).isEqualTo(Simulation.of(seed));
     }
+  }
 
-    /**
-     * Fails the test if the simulation violated an invariant. Shrinks the scenario first, and
-     * writes the full report to the failure message and to a file.
-     */
-    static void assertNoViolation(SimulationResult.@Nullable Failed failed) throws IOException {
-        if (failed == null) {
-            return;
-        }
-        long seed = failed.scenario().seed();
-        print("seed " + seed + " violated the invariant: " + failed.invariant());
-        var shrunk =
-                ScenarioShrinker.shrink(failed, BugInjectionHooks.PRODUCTION, SHRINK_RUNS, _ -> {});
-        var report = ViolationFormatter.of(shrunk, seed, BugInjectionHooks.PRODUCTION);
-        var target = Files.createDirectories(Path.of("target"));
-        Files.write(target.resolve("chaos-" + seed + ".md"), report);
-        throw new AssertionError(String.join("\n", report));
+  /**
+   * Fails the test if the simulation violated an invariant. Shrinks the scenario first, and writes
+   * the full report to the failure message and to a file.
+   */
+  static void assertNoViolation(SimulationResult.@Nullable Failed failed) throws IOException {
+    if (failed == null) {
+      return;
     }
+    long seed = failed.scenario().seed();
+    print("seed " + seed + " violated the invariant: " + failed.invariant());
+    var shrunk =
+        ScenarioShrinker.shrink(failed, BugInjectionHooks.PRODUCTION, SHRINK_RUNS, _ -> {});
+    var report = ViolationFormatter.of(shrunk, seed, BugInjectionHooks.PRODUCTION);
+    var target = Files.createDirectories(Path.of("target"));
+    Files.write(target.resolve("chaos-" + seed + ".md"), report);
+    throw new AssertionError(String.join("\n", report));
+  }
 
-    @SuppressWarnings("SystemOut") // prints immediately, so that the seeds are known even if the
-    // run is killed
-    static void print(String progress) {
-        System.out.println(progress);
-    }
+  @SuppressWarnings("SystemOut") // prints immediately, so that the seeds are known even if the
+  // run is killed
+  static void print(String progress) {
+    System.out.println(progress);
+  }
 
-    private static List<Long> regressions() throws IOException {
-        try (var in =
-                Objects.requireNonNull(SimulationIT.class.getResourceAsStream("regressions.txt"))) {
-            var seeds = new ArrayList<Long>();
-            new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                    .forEach(line -> seeds.add(Long.parseLong(line.split("\\s+", 2)[0])));
-            return seeds;
-        }
+  private static List<Long> regressions() throws IOException {
+    try (var in =
+        Objects.requireNonNull(SimulationIT.class.getResourceAsStream("regressions.txt"))) {
+      var seeds = new ArrayList<Long>();
+      new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.isBlank() && !line.startsWith("#"))
+          .forEach(line -> seeds.add(Long.parseLong(line.split("\\s+", 2)[0])));
+      return seeds;
     }
+  }
 }

@@ -15,25 +15,25 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * jqwik loads this hook through the service loader.
  */
 public final class SeededProperties implements AroundPropertyHook {
-    private static final int JQWIK_DEFAULT_TRIES = 1_000;
-    private static final int MIN_TRIES = 10;
+  private static final int JQWIK_DEFAULT_TRIES = 1_000;
+  private static final int MIN_TRIES = 10;
 
-    @Override
-    public PropagationMode propagateTo() {
-        return PropagationMode.ALL_DESCENDANTS;
-    }
+  @Override
+  public PropagationMode propagateTo() {
+    return PropagationMode.ALL_DESCENDANTS;
+  }
 
-    @Override
-    public PropertyExecutionResult aroundProperty(
-            PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
-        var attributes = context.attributes();
-        if (attributes.seed().isEmpty()) {
-            attributes.setSeed(Integer.toString(TestRunSettings.seed()));
-        }
-        if (!TestRunSettings.isFull()) {
-            int tries = attributes.tries().orElse(JQWIK_DEFAULT_TRIES);
-            attributes.setTries(Math.min(tries, Math.max(MIN_TRIES, tries / 5)));
-        }
-        return property.execute();
+  @Override
+  public PropertyExecutionResult aroundProperty(
+      PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
+    var attributes = context.attributes();
+    if (attributes.seed().isEmpty()) {
+      attributes.setSeed(Integer.toString(TestRunSettings.seed()));
     }
+    if (!TestRunSettings.isFull()) {
+      int tries = attributes.tries().orElse(JQWIK_DEFAULT_TRIES);
+      attributes.setTries(Math.min(tries, Math.max(MIN_TRIES, tries / 5)));
+    }
+    return property.execute();
+  }
 }

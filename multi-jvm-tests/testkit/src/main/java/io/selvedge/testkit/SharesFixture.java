@@ -15,6 +15,6 @@ import java.lang.annotation.Target;
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 public @interface SharesFixture {
-    /** Returns the name of the fixture. It must be a string literal. */
-    String value();
+  /** Returns the name of the fixture. It must be a string literal. */
+  String value();
 }

@@ -31,90 +31,86 @@ import picocli.CommandLine.Option;
  * to a remote cloud node over HTTPS.
  */
 final class AuthorityClient implements FabricQueryClient {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @Mixin private final NodeSocketClient node;
+  @Mixin private final NodeSocketClient node;
 
-    @Option(
-            names = "--api",
-            paramLabel = "URL",
-            description =
-                    "URL of any cloud node's API, as https://address:port. Requires --enrollment.")
-    private @Nullable URI api;
+  @Option(
+      names = "--api",
+      paramLabel = "URL",
+      description = "URL of any cloud node's API, as https://address:port. Requires --enrollment.")
+  private @Nullable URI api;
 
-    @Option(
-            names = "--enrollment",
-            paramLabel = "DIR",
-            description = "Enrollment directory that contains the client certificate for --api.")
-    private @Nullable Path enrollmentDir;
+  @Option(
+      names = "--enrollment",
+      paramLabel = "DIR",
+      description = "Enrollment directory that contains the client certificate for --api.")
+  private @Nullable Path enrollmentDir;
 
-    @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
 
-    AuthorityClient() {
-        this(new NodeSocketClient());
+  AuthorityClient() {
+    this(new NodeSocketClient());
+  }
+
+  AuthorityClient(NodeSocketClient node) {
+    this.node = node;
+  }
+
+  /** Returns the client for the node on this host, or empty if another node is queried. */
+  Optional<NodeSocketClient> localNode() {
+    return api == null && !lab.isGiven() ? node.path().map(_ -> node) : Optional.empty();
+  }
+
+  @Override
+  public Map<?, ?> get(RequestUri uri) throws IOException {
+    if (api != null && enrollmentDir != null) {
+      return overHttps(api, enrollmentDir, uri.toString());
     }
-
-    AuthorityClient(NodeSocketClient node) {
-        this.node = node;
+    if (api != null || enrollmentDir != null) {
+      throw new CommandException(
+          ExitCode.USAGE, "--api and --enrollment must be used together; add the missing option");
     }
+    boolean concernsOneNode = Set.of("/v1/service", "/v1/resolve").contains(uri.path());
+    return NodeSocketClient.line(socket(concernsOneNode ? uri.text("from") : null), "GET " + uri);
+  }
 
-    /** Returns the client for the node on this host, or empty if another node is queried. */
-    Optional<NodeSocketClient> localNode() {
-        return api == null && !lab.isGiven() ? node.path().map(_ -> node) : Optional.empty();
-    }
+  /**
+   * Returns the socket to query about the given node. A lab node is queried directly, so that it
+   * can respond even while it is disconnected from the cloud.
+   */
+  private Path socket(@Nullable String nodeName) {
+    var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
+    return local
+        .or(() -> lab.socket(nodeName))
+        .orElseThrow(() ->
+            node.missingNodeError(
+                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, --kubeconfig FILE for a cluster, or --api URL with --enrollment DIR%s"
+                    .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
+  }
 
-    @Override
-    public Map<?, ?> get(RequestUri uri) throws IOException {
-        if (api != null && enrollmentDir != null) {
-            return overHttps(api, enrollmentDir, uri.toString());
-        }
-        if (api != null || enrollmentDir != null) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "--api and --enrollment must be used together; add the missing option");
-        }
-        boolean concernsOneNode = Set.of("/v1/service", "/v1/resolve").contains(uri.path());
-        return NodeSocketClient.line(
-                socket(concernsOneNode ? uri.text("from") : null), "GET " + uri);
+  private static Map<?, ?> overHttps(URI api, Path enrollmentDir, String target)
+      throws IOException {
+    if (!"https".equals(api.getScheme())) {
+      throw new CommandException(
+          ExitCode.USAGE, "invalid --api URL %s: the API supports only https".formatted(api));
     }
-
-    /**
-     * Returns the socket to query about the given node. A lab node is queried directly, so that it
-     * can respond even while it is disconnected from the cloud.
-     */
-    private Path socket(@Nullable String nodeName) {
-        var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
-        return local.or(() -> lab.socket(nodeName))
-                .orElseThrow(() ->
-                        node.missingNodeError(
-                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, --kubeconfig FILE for a cluster, or --api URL with --enrollment DIR%s"
-                                        .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
+    var request = HttpRequest.newBuilder(api.resolve(target)).timeout(TIMEOUT).build();
+    try (var client =
+        HttpClient.newBuilder()
+            .sslContext(TlsContexts.of(TlsStores.in(enrollmentDir)))
+            .sslParameters(TlsContexts.tls13Only())
+            .connectTimeout(TIMEOUT)
+            .version(HttpClient.Version.HTTP_1_1)
+            .build()) {
+      var answer =
+          client.send(
+              request,
+              BodyHandlers.limiting(BodyHandlers.ofString(), LineClient.MAX_RESPONSE_BYTES));
+      return FabricQueryClient.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", interrupted);
     }
-
-    private static Map<?, ?> overHttps(URI api, Path enrollmentDir, String target)
-            throws IOException {
-        if (!"https".equals(api.getScheme())) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "invalid --api URL %s: the API supports only https".formatted(api));
-        }
-        var request = HttpRequest.newBuilder(api.resolve(target)).timeout(TIMEOUT).build();
-        try (var client =
-                HttpClient.newBuilder()
-                        .sslContext(TlsContexts.of(TlsStores.in(enrollmentDir)))
-                        .sslParameters(TlsContexts.tls13Only())
-                        .connectTimeout(TIMEOUT)
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build()) {
-            var answer =
-                    client.send(
-                            request,
-                            BodyHandlers.limiting(
-                                    BodyHandlers.ofString(), LineClient.MAX_RESPONSE_BYTES));
-            return FabricQueryClient.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", interrupted);
-        }
-    }
+  }
 }

@@ -15,34 +15,33 @@ import picocli.CommandLine.Option;
 
 /** Command-line options that select the authority that a command operates on. */
 final class AuthorityOptions {
-    @Mixin private ManifestSourceOptions node = new ManifestSourceOptions();
+  @Mixin private ManifestSourceOptions node = new ManifestSourceOptions();
 
-    @Option(
-            names = "--key",
-            paramLabel = "FILE",
-            description =
-                    "File with the authority's private key (default: the"
-                            + " authority.key setting).")
-    private @Nullable Path key;
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description =
+          "File with the authority's private key (default: the" + " authority.key setting).")
+  private @Nullable Path key;
 
-    /** Loads the identity of the cloud node that runs the authority. */
-    NodeIdentity identity() throws IOException {
-        return NodeIdentity.load(NodeSettings.load(node.config()).enrollment());
-    }
+  /** Loads the identity of the cloud node that runs the authority. */
+  NodeIdentity identity() throws IOException {
+    return NodeIdentity.load(NodeSettings.load(node.config()).enrollment());
+  }
 
-    AuthorityStorage location() throws IOException {
-        var settings = NodeSettings.load(node.config());
-        var authority = AuthoritySettings.of(settings);
-        var identity = NodeIdentity.load(settings.enrollment());
-        return new AuthorityStorage(
-                settings.name(),
-                identity.subject().cluster(),
-                identity.root(),
-                identity.records(),
-                settings.enrollment().resolve("records"),
-                authority.journal(),
-                Objects.requireNonNullElse(key, authority.key()),
-                settings.dataDir(),
-                authority.directories());
-    }
+  AuthorityStorage location() throws IOException {
+    var settings = NodeSettings.load(node.config());
+    var authority = AuthoritySettings.of(settings);
+    var identity = NodeIdentity.load(settings.enrollment());
+    return new AuthorityStorage(
+        settings.name(),
+        identity.subject().cluster(),
+        identity.root(),
+        identity.records(),
+        settings.enrollment().resolve("records"),
+        authority.journal(),
+        Objects.requireNonNullElse(key, authority.key()),
+        settings.dataDir(),
+        authority.directories());
+  }
 }

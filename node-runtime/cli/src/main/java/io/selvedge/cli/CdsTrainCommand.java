@@ -17,42 +17,42 @@ import picocli.CommandLine.Option;
  * archive. It runs common commands against a fake node.
  */
 @Command(
-        name = "cds-train",
-        hidden = true,
-        description =
-                "Load the classes for the JVM's class data sharing (CDS) archive. Used by the build.",
-        footer = "  selvedge cds-train --folder train")
+    name = "cds-train",
+    hidden = true,
+    description =
+        "Load the classes for the JVM's class data sharing (CDS) archive. Used by the build.",
+    footer = "  selvedge cds-train --folder train")
 final class CdsTrainCommand implements Callable<Integer> {
-    private static final String RESPONSE =
-            """
-            {"status":200,"body":{"at":"2026-12-31T00:00:00Z","from":"a","to":"b",\
-            "subjects":["x/a","x/b"],"nodes":[{"node":"a","name":"a","health":"healthy"}]}}\
-            """;
+  private static final String RESPONSE =
+      """
+      {"status":200,"body":{"at":"2026-12-31T00:00:00Z","from":"a","to":"b",\
+      "subjects":["x/a","x/b"],"nodes":[{"node":"a","name":"a","health":"healthy"}]}}\
+      """;
 
-    @Option(
-            names = "--folder",
-            required = true,
-            paramLabel = "DIR",
-            description = "Directory for temporary files.")
-    private Path directory = Path.of("");
+  @Option(
+      names = "--folder",
+      required = true,
+      paramLabel = "DIR",
+      description = "Directory for temporary files.")
+  private Path directory = Path.of("");
 
-    @Override
-    public Integer call() throws IOException {
-        run("help");
-        run("version", "-o", "json");
-        var socket = directory.resolve("node.sock");
-        try (var _ = LineServer.open(socket, LineServer.Handler.of(_ -> RESPONSE))) {
-            run("status", "--socket=" + socket);
-            run("doctor", "--socket=" + socket);
-            run("why-not", "a", "b", "--socket=" + socket);
-        }
-        return ExitCode.DONE.code();
+  @Override
+  public Integer call() throws IOException {
+    run("help");
+    run("version", "-o", "json");
+    var socket = directory.resolve("node.sock");
+    try (var _ = LineServer.open(socket, LineServer.Handler.of(_ -> RESPONSE))) {
+      run("status", "--socket=" + socket);
+      run("doctor", "--socket=" + socket);
+      run("why-not", "a", "b", "--socket=" + socket);
     }
+    return ExitCode.DONE.code();
+  }
 
-    private static void run(String... arguments) {
-        var _ =
-                Selvedge.commandLine(arguments)
-                        .setOut(new PrintWriter(Writer.nullWriter()))
-                        .execute(arguments);
-    }
+  private static void run(String... arguments) {
+    var _ =
+        Selvedge.commandLine(arguments)
+            .setOut(new PrintWriter(Writer.nullWriter()))
+            .execute(arguments);
+  }
 }

@@ -14,32 +14,32 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code selvedge clean-nodes}, which the Helm chart runs after an uninstall. */
 @Command(
-        name = "clean-nodes",
-        description = {
-            "Remove Selvedge's conditions and annotations from all Kubernetes Nodes.",
-            "'helm uninstall' runs this command automatically. A running installation writes"
-                    + " the conditions and annotations again."
-        },
-        footer = "  selvedge clean-nodes")
+    name = "clean-nodes",
+    description = {
+      "Remove Selvedge's conditions and annotations from all Kubernetes Nodes.",
+      "'helm uninstall' runs this command automatically. A running installation writes"
+          + " the conditions and annotations again."
+    },
+    footer = "  selvedge clean-nodes")
 final class CleanNodesCommand extends CliCommand {
-    @Mixin private KubernetesOptions kubernetes;
+  @Mixin private KubernetesOptions kubernetes;
 
-    @Mixin private DryRunOption dryRun;
+  @Mixin private DryRunOption dryRun;
 
-    @Override
-    public Integer call() throws IOException {
-        try (var cluster = kubernetes.connectOrUsePodAccount()) {
-            if (dryRun.isSet()) {
-                return dryRun.report(
-                        out(),
-                        "would remove Selvedge's conditions and annotations from %d Nodes"
-                                .formatted(new NodeMetadataCleanup(cluster).count()));
-            }
-            CommandResultPrinter.print(
-                    out(),
-                    "removed Selvedge's conditions and annotations from %d Nodes"
-                            .formatted(new NodeMetadataCleanup(cluster).run()));
-        }
-        return ExitCode.DONE.code();
+  @Override
+  public Integer call() throws IOException {
+    try (var cluster = kubernetes.connectOrUsePodAccount()) {
+      if (dryRun.isSet()) {
+        return dryRun.report(
+            out(),
+            "would remove Selvedge's conditions and annotations from %d Nodes"
+                .formatted(new NodeMetadataCleanup(cluster).count()));
+      }
+      CommandResultPrinter.print(
+          out(),
+          "removed Selvedge's conditions and annotations from %d Nodes"
+              .formatted(new NodeMetadataCleanup(cluster).run()));
     }
+    return ExitCode.DONE.code();
+  }
 }

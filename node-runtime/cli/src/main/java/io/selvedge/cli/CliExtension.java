@@ -10,19 +10,19 @@ import picocli.CommandLine;
  * methods add nothing, and define the behaviour of the shipped command.
  */
 public interface CliExtension {
-    /** Returns the additional top-level commands. */
-    default LazySubcommands commands() {
-        return LazySubcommands.NONE;
-    }
+  /** Returns the additional top-level commands. */
+  default LazySubcommands commands() {
+    return LazySubcommands.NONE;
+  }
 
-    /**
-     * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local
-     * host).
-     */
-    default LabSelector labSelector() {
-        return new LabSelector();
-    }
+  /**
+   * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local
+   * host).
+   */
+  default LabSelector labSelector() {
+    return new LabSelector();
+  }
 
-    /** Adjusts the help text of the root command. */
-    default void customizeHelp(CommandLine root) {}
+  /** Adjusts the help text of the root command. */
+  default void customizeHelp(CommandLine root) {}
 }

@@ -19,50 +19,51 @@ import picocli.CommandLine.Mixin;
  * node registrations.
  */
 final class CloudNodeOptions {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+  @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
-    NodeSettings settings() {
-        return manifests.location().node();
+  NodeSettings settings() {
+    return manifests.location().node();
+  }
+
+  /** Returns the socket of the selected node, which need not be a cloud node. */
+  Path socket() {
+    return NodeSettings.socketOf(manifests.config());
+  }
+
+  OnlineGrantAwaiter runningAuthority() {
+    return runningAuthority(settings());
+  }
+
+  static OnlineGrantAwaiter runningAuthority(NodeSettings settings) {
+    return new OnlineGrantAwaiter(settings.dataDir(), TIMEOUT);
+  }
+
+  NodeEnrollment enrollment() {
+    return enrollment(manifests.location());
+  }
+
+  static NodeEnrollment enrollment(LocalAuthorityPaths location) {
+    var directories = location.directories();
+    return new NodeEnrollment(
+        AuthorityDirectory.of(directories),
+        directories.intent(),
+        runningAuthority(location.node()));
+  }
+
+  /** Waits until the node has opened the join port for a new invitation, or prints a warning. */
+  static void awaitJoinPort(NodeEnrollment enrollment, PrintWriter err)
+      throws IOException, InterruptedException {
+    var poller = new ProgressPoller(Duration.ofMillis(100), Duration.ofSeconds(10));
+    while (!enrollment.authority().invitations().isServed()) {
+      if (!poller.pause()) {
+        err.println(
+            "warning: the cloud node is not serving the join port yet; start the node, or run"
+                + " 'selvedge doctor'");
+        err.flush();
+        return;
+      }
     }
-
-    /** Returns the socket of the selected node, which need not be a cloud node. */
-    Path socket() {
-        return NodeSettings.socketOf(manifests.config());
-    }
-
-    OnlineGrantAwaiter runningAuthority() {
-        return runningAuthority(settings());
-    }
-
-    static OnlineGrantAwaiter runningAuthority(NodeSettings settings) {
-        return new OnlineGrantAwaiter(settings.dataDir(), TIMEOUT);
-    }
-
-    NodeEnrollment enrollment() {
-        return enrollment(manifests.location());
-    }
-
-    static NodeEnrollment enrollment(LocalAuthorityPaths location) {
-        var directories = location.directories();
-        return new NodeEnrollment(
-                AuthorityDirectory.of(directories),
-                directories.intent(),
-                runningAuthority(location.node()));
-    }
-
-    /** Waits until the node has opened the join port for a new invitation, or prints a warning. */
-    static void awaitJoinPort(NodeEnrollment enrollment, PrintWriter err)
-            throws IOException, InterruptedException {
-        var poller = new ProgressPoller(Duration.ofMillis(100), Duration.ofSeconds(10));
-        while (!enrollment.authority().invitations().isServed()) {
-            if (!poller.pause()) {
-                err.println(
-                        "warning: the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
-                err.flush();
-                return;
-            }
-        }
-    }
+  }
 }

@@ -7,22 +7,23 @@ import picocli.CommandLine.Command;
 
 /** Implements {@code selvedge cluster}, which connects clusters to a cluster set. */
 @Command(
-        name = "cluster",
-        description = {
-            "Invite, join, list and remove other clusters.",
-            "Run these commands on the cloud node that reads the manifests. See docs/how-to/connect-clusters.md."
-        },
-        footer = {
-            "  selvedge cluster invite shanghai",
-            "  selvedge cluster join TOKEN",
-            "  selvedge cluster list"
-        },
-        subcommands = {
-            ClusterSetInviteCommand.class,
-            ClusterSetJoinCommand.class,
-            ClusterSetListCommand.class,
-            ClusterSetRemoveCommand.class,
-            ClusterSetLeaveCommand.class,
-            ClusterSetReleaseCommand.class
-        })
+    name = "cluster",
+    description = {
+      "Invite, join, list and remove other clusters.",
+      "Run these commands on the cloud node that reads the manifests. See"
+          + " docs/how-to/connect-clusters.md."
+    },
+    footer = {
+      "  selvedge cluster invite shanghai",
+      "  selvedge cluster join TOKEN",
+      "  selvedge cluster list"
+    },
+    subcommands = {
+      ClusterSetInviteCommand.class,
+      ClusterSetJoinCommand.class,
+      ClusterSetListCommand.class,
+      ClusterSetRemoveCommand.class,
+      ClusterSetLeaveCommand.class,
+      ClusterSetReleaseCommand.class
+    })
 final class ClusterSetCommand extends CommandGroup {}

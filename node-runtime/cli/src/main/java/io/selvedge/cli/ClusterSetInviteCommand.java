@@ -33,174 +33,178 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge cluster invite}. */
 @Command(
-        name = "invite",
-        description = {
-            "Print a one-time token with which another cluster joins this cluster.",
-            "An unused token is printed again until it expires. With a directory of manifests, the command"
-                    + " adds an empty Cluster if there is none. The running cloud node serves the join."
-        },
-        footer = {
-            "  selvedge cluster invite shanghai",
-            "  selvedge cluster invite shanghai --translate-cidrs",
-            "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
-        })
+    name = "invite",
+    description = {
+      "Print a one-time token with which another cluster joins this cluster.",
+      "An unused token is printed again until it expires. With a directory of manifests, the"
+          + " command adds an empty Cluster if there is none. The running cloud node serves the"
+          + " join."
+    },
+    footer = {
+      "  selvedge cluster invite shanghai",
+      "  selvedge cluster invite shanghai --translate-cidrs",
+      "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
+    })
 final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
-    /**
-     * The token with which a cluster can join the cluster set of a host, from {@code selvedge
-     * cluster invite}.
-     */
-    record Output(String cluster, String host, String token, Instant expiresAt) {}
+  /**
+   * The token with which a cluster can join the cluster set of a host, from {@code selvedge cluster
+   * invite}.
+   */
+  record Output(String cluster, String host, String token, Instant expiresAt) {}
 
-    static final String TRANSLATE_OPTION = "--translate-cidrs";
+  static final String TRANSLATE_OPTION = "--translate-cidrs";
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    @Parameters(paramLabel = "NAME", description = "Name of the other cluster's Fabric.")
-    private String name = "";
+  @Parameters(paramLabel = "NAME", description = "Name of the other cluster's Fabric.")
+  private String name = "";
 
-    @Option(
-            names = "--valid",
-            paramLabel = "TIME",
-            description =
-                    "Replace the token with a new token that is valid for this time, such as 30m or 2d (default: 12h).")
-    private @Nullable String valid;
+  @Option(
+      names = "--valid",
+      paramLabel = "TIME",
+      description =
+          "Replace the token with a new token that is valid for this time, such as 30m or 2d"
+              + " (default: 12h).")
+  private @Nullable String valid;
 
-    @Option(
-            names = "--address",
-            paramLabel = "HOST",
-            description =
-                    "Address at which the other cluster reaches this node (default: its public addresses in the manifests).")
-    private List<String> addresses = List.of();
+  @Option(
+      names = "--address",
+      paramLabel = "HOST",
+      description =
+          "Address at which the other cluster reaches this node (default: its public addresses in"
+              + " the manifests).")
+  private List<String> addresses = List.of();
 
-    @Option(
-            names = TRANSLATE_OPTION,
-            description =
-                    "Let the cluster join although its CIDRs overlap those of other clusters, by setting spec.translateCIDRs in its Cluster.")
-    private boolean translate;
+  @Option(
+      names = TRANSLATE_OPTION,
+      description =
+          "Let the cluster join although its CIDRs overlap those of other clusters, by setting"
+              + " spec.translateCIDRs in its Cluster.")
+  private boolean translate;
 
-    /** A condition that the running cloud node is expected to satisfy within seconds. */
-    private interface AwaitedCondition {
-        boolean isTrue() throws IOException;
+  /** A condition that the running cloud node is expected to satisfy within seconds. */
+  private interface AwaitedCondition {
+    boolean isTrue() throws IOException;
+  }
+
+  @Override
+  void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+      throws IOException, InterruptedException {
+    var invitations = new ClusterSetTokenManager(enrollment.authority());
+    var validity = valid == null ? null : DurationArgument.parse(valid);
+    invitations.requireInvitable(name, validity);
+    // A member that has just left remains connected for a few seconds.
+    if (!await(
+        () ->
+            Stream.ofNullable(inventory(location, enrollment).get(name))
+                .noneMatch(ClusterSetInventoryEntry::isConnected))) {
+      throw new CommandException(
+          ExitCode.REFUSED,
+          "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
+              .formatted(name, name));
     }
-
-    @Override
-    void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
-            throws IOException, InterruptedException {
-        var invitations = new ClusterSetTokenManager(enrollment.authority());
-        var validity = valid == null ? null : DurationArgument.parse(valid);
-        invitations.requireInvitable(name, validity);
-        // A member that has just left remains connected for a few seconds.
-        if (!await(
-                () ->
-                        Stream.ofNullable(inventory(location, enrollment).get(name))
-                                .noneMatch(ClusterSetInventoryEntry::isConnected))) {
-            throw new CommandException(
-                    ExitCode.REFUSED,
-                    "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
-                            .formatted(name, name));
-        }
-        var server = server(location.node(), enrollment);
-        if (dryRun.isSet()) {
-            preview("would print a token with which cluster %s can join".formatted(name));
-            return;
-        }
-        declare(location, enrollment);
-        var token = invitations.invite(name, server, validity, Instant.now());
-        CloudNodeOptions.awaitJoinPort(enrollment, err());
-        var member = enrollment.authority().clusterSetState().members().get(name);
-        if (member != null && !member.removed()) {
-            printNotice(
-                    "warning: "
-                            + "%s is a member that is not connected; the cluster that uses this token replaces it"
-                                    .formatted(name));
-        }
-        var until = token.invitation().expiresAt();
-        output.print(
-                out(),
-                () ->
-                        "the token for cluster %s is valid until %s; run this with its kubeconfig context, or on its cloud node:%n%n  selvedge cluster join %s%n"
-                                .formatted(name, Terminal.time(until), token.text()),
-                () -> new Output(name, token.host(), token.text(), until));
+    var server = server(location.node(), enrollment);
+    if (dryRun.isSet()) {
+      preview("would print a token with which cluster %s can join".formatted(name));
+      return;
     }
-
-    private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {
-        var hosts =
-                addresses.isEmpty()
-                        ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
-                        : addresses;
-        if (hosts.isEmpty()) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "node %s has no public address in the manifests; use --address to specify where the other cluster can reach it"
-                            .formatted(node.name()));
-        }
-        int port = NodeSettings.port(node.all(), "authority.tokens.port");
-        return new InvitationIssuer(
-                        enrollment,
-                        hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList(),
-                        NodeIdentity.load(node.enrollment()).grant().ikeKey())
-                .endpoint();
+    declare(location, enrollment);
+    var token = invitations.invite(name, server, validity, Instant.now());
+    CloudNodeOptions.awaitJoinPort(enrollment, err());
+    var member = enrollment.authority().clusterSetState().members().get(name);
+    if (member != null && !member.removed()) {
+      printNotice(
+          "warning: "
+              + "%s is a member that is not connected; the cluster that uses this token replaces it"
+                  .formatted(name));
     }
+    var until = token.invitation().expiresAt();
+    output.print(
+        out(),
+        () ->
+            "the token for cluster %s is valid until %s; run this with its kubeconfig context, or on its cloud node:%n%n  selvedge cluster join %s%n"
+                .formatted(name, Terminal.time(until), token.text()),
+        () -> new Output(name, token.host(), token.text(), until));
+  }
 
-    /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
-    private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
-            throws IOException, InterruptedException {
-        AwaitedCondition declared =
-                () -> {
-                    var cluster = enrollment.effectiveIntent().clusterSet().clusters().get(name);
-                    return cluster != null && (!translate || cluster.translateCidrs());
-                };
-        if (location.directories().cluster() != null) {
-            if (!await(declared)) {
-                throw new CommandException(
-                        ExitCode.NOT_FOUND,
-                        "Kubernetes has no valid Cluster named %s%s; create it with kubectl, or run 'kubectl selvedge cluster invite %s%s'"
-                                .formatted(
-                                        name,
-                                        translate ? " with " + AddressTranslation.FIELD : "",
-                                        name,
-                                        translate ? " " + TRANSLATE_OPTION : ""));
-            }
-        } else if (!declared.isTrue()) {
-            var file = "cluster-%s.yaml".formatted(name);
-            var path = location.directories().intent().resolve(file);
-            var empty =
-                    "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata:\n  name: \"%s\"\n"
-                            .formatted(name);
-            boolean exists = enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
-            // Only a file that this command has written is changed.
-            if (exists && !(Files.exists(path) && Files.readString(path).equals(empty))) {
-                throw new CommandException(
-                        ExitCode.REFUSED,
-                        "Cluster %s is declared without %s; set that field to true in its manifest, then run the command again"
-                                .formatted(name, AddressTranslation.FIELD));
-            }
-            if (!exists && Files.exists(path)) {
-                throw new CommandException(
-                        ExitCode.REFUSED,
-                        "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors"
-                                .formatted(file, name));
-            }
-            var manifest = translate ? empty + "spec:\n  translateCIDRs: true\n" : empty;
-            var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
-            var _ = ProposedManifestChange.of(location, change).desired();
-            if (!exists) {
-                // A token from before the Cluster was deleted must not become usable again.
-                new ClusterSetTokenManager(enrollment.authority()).cancel(name);
-            }
-            change.applyTo(location.directories().intent());
-        }
+  private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {
+    var hosts =
+        addresses.isEmpty()
+            ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
+            : addresses;
+    if (hosts.isEmpty()) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "node %s has no public address in the manifests; use --address to specify where the other cluster can reach it"
+              .formatted(node.name()));
     }
+    int port = NodeSettings.port(node.all(), "authority.tokens.port");
+    return new InvitationIssuer(
+            enrollment,
+            hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList(),
+            NodeIdentity.load(node.enrollment()).grant().ikeKey())
+        .endpoint();
+  }
 
-    private static boolean await(AwaitedCondition condition)
-            throws IOException, InterruptedException {
-        var poller = new ProgressPoller(POLL_INTERVAL, TIMEOUT);
-        while (!condition.isTrue()) {
-            if (!poller.pause()) {
-                return false;
-            }
-        }
-        return true;
+  /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
+  private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
+      throws IOException, InterruptedException {
+    AwaitedCondition declared =
+        () -> {
+          var cluster = enrollment.effectiveIntent().clusterSet().clusters().get(name);
+          return cluster != null && (!translate || cluster.translateCidrs());
+        };
+    if (location.directories().cluster() != null) {
+      if (!await(declared)) {
+        throw new CommandException(
+            ExitCode.NOT_FOUND,
+            "Kubernetes has no valid Cluster named %s%s; create it with kubectl, or run 'kubectl selvedge cluster invite %s%s'"
+                .formatted(
+                    name,
+                    translate ? " with " + AddressTranslation.FIELD : "",
+                    name,
+                    translate ? " " + TRANSLATE_OPTION : ""));
+      }
+    } else if (!declared.isTrue()) {
+      var file = "cluster-%s.yaml".formatted(name);
+      var path = location.directories().intent().resolve(file);
+      var empty =
+          "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata:\n  name: \"%s\"\n"
+              .formatted(name);
+      boolean exists = enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
+      // Only a file that this command has written is changed.
+      if (exists && !(Files.exists(path) && Files.readString(path).equals(empty))) {
+        throw new CommandException(
+            ExitCode.REFUSED,
+            "Cluster %s is declared without %s; set that field to true in its manifest, then run the command again"
+                .formatted(name, AddressTranslation.FIELD));
+      }
+      if (!exists && Files.exists(path)) {
+        throw new CommandException(
+            ExitCode.REFUSED,
+            "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors"
+                .formatted(file, name));
+      }
+      var manifest = translate ? empty + "spec:\n  translateCIDRs: true\n" : empty;
+      var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
+      var _ = ProposedManifestChange.of(location, change).desired();
+      if (!exists) {
+        // A token from before the Cluster was deleted must not become usable again.
+        new ClusterSetTokenManager(enrollment.authority()).cancel(name);
+      }
+      change.applyTo(location.directories().intent());
     }
+  }
+
+  private static boolean await(AwaitedCondition condition)
+      throws IOException, InterruptedException {
+    var poller = new ProgressPoller(POLL_INTERVAL, TIMEOUT);
+    while (!condition.isTrue()) {
+      if (!poller.pause()) {
+        return false;
+      }
+    }
+    return true;
+  }
 }

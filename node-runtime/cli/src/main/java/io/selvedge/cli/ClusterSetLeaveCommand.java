@@ -9,12 +9,12 @@ import picocli.CommandLine.Command;
 
 /** Implements {@code selvedge cluster leave}. */
 @Command(
-        name = "leave",
-        description = "End the membership of this cluster, even if its host is unreachable.",
-        footer = {"  selvedge cluster leave"})
+    name = "leave",
+    description = "End the membership of this cluster, even if its host is unreachable.",
+    footer = {"  selvedge cluster leave"})
 final class ClusterSetLeaveCommand extends ClusterSetChangeSubcommand {
-    @Override
-    void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
-        leave(enrollment);
-    }
+  @Override
+  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+    leave(enrollment);
+  }
 }

@@ -21,46 +21,46 @@ import picocli.CommandLine.Mixin;
 
 /** The options and the error handling that all subcommands of {@code selvedge cluster} share. */
 abstract class ClusterSetSubcommand extends CliCommand {
-    /**
-     * The state of a cluster's membership in the cluster set of a host, after a command has changed
-     * it.
-     */
-    record Output(String cluster, String host, Stage state) {}
+  /**
+   * The state of a cluster's membership in the cluster set of a host, after a command has changed
+   * it.
+   */
+  record Output(String cluster, String host, Stage state) {}
 
-    @Mixin ManifestSourceOptions source;
-    @Mixin OutputOption output;
+  @Mixin ManifestSourceOptions source;
+  @Mixin OutputOption output;
 
-    abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
-            throws IOException, InterruptedException;
+  abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+      throws IOException, InterruptedException;
 
-    @Override
-    public final Integer call() throws IOException, InterruptedException {
-        var location = source.location();
-        try {
-            run(location, CloudNodeOptions.enrollment(location));
-            return ExitCode.DONE.code();
-        } catch (JoinRejectedException rejected) {
-            throw new CommandException(ExitCode.REFUSED, rejected);
-        } catch (ConnectException unreachable) {
-            throw new CommandException(ExitCode.UNREACHABLE, unreachable);
-        }
+  @Override
+  public final Integer call() throws IOException, InterruptedException {
+    var location = source.location();
+    try {
+      run(location, CloudNodeOptions.enrollment(location));
+      return ExitCode.DONE.code();
+    } catch (JoinRejectedException rejected) {
+      throw new CommandException(ExitCode.REFUSED, rejected);
+    } catch (ConnectException unreachable) {
+      throw new CommandException(ExitCode.UNREACHABLE, unreachable);
     }
+  }
 
-    static SortedMap<String, ClusterSetInventoryEntry> inventory(
-            LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
-        return ClusterSetInventory.read(
-                enrollment,
-                CloudNodeOptions.runningAuthority(location.node()).storedRecords(),
-                Instant.now());
+  static SortedMap<String, ClusterSetInventoryEntry> inventory(
+      LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+    return ClusterSetInventory.read(
+        enrollment,
+        CloudNodeOptions.runningAuthority(location.node()).storedRecords(),
+        Instant.now());
+  }
+
+  /** Prints the new state of a membership. */
+  void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
+
+    if (output.isStructured()) {
+      output.print(out(), () -> "", () -> new Output(cluster, host, stage));
+    } else {
+      CommandResultPrinter.print(out(), message, nextSteps);
     }
-
-    /** Prints the new state of a membership. */
-    void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
-
-        if (output.isStructured()) {
-            output.print(out(), () -> "", () -> new Output(cluster, host, stage));
-        } else {
-            CommandResultPrinter.print(out(), message, nextSteps);
-        }
-    }
+  }
 }

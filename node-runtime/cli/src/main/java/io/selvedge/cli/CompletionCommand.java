@@ -17,59 +17,60 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge completion}, which prints a shell completion script. */
 @Command(
-        name = "completion",
-        description = "Print a shell completion script for commands and options.",
-        footer = {
-            "  selvedge completion bash",
-            "To enable completion, add one line to ~/.bashrc, ~/.zshrc or config.fish:",
-            "  source <(selvedge completion bash)",
-            "  source <(selvedge completion zsh)",
-            "  source (selvedge completion fish | psub)"
-        })
+    name = "completion",
+    description = "Print a shell completion script for commands and options.",
+    footer = {
+      "  selvedge completion bash",
+      "To enable completion, add one line to ~/.bashrc, ~/.zshrc or config.fish:",
+      "  source <(selvedge completion bash)",
+      "  source <(selvedge completion zsh)",
+      "  source (selvedge completion fish | psub)"
+    })
 final class CompletionCommand extends CliCommand {
-    private enum Shell {
-        bash,
-        zsh,
-        fish
+  private enum Shell {
+    bash,
+    zsh,
+    fish
+  }
+
+  @Parameters(
+      paramLabel = "SHELL",
+      description = "Shell to generate the script for: ${COMPLETION-CANDIDATES}.")
+  private Shell shell = Shell.bash;
+
+  @Override
+  public Integer call() {
+
+    out()
+        .print(
+            switch (shell) {
+              case bash ->
+                  AutoComplete.bash("selvedge", withClusterOptions(Selvedge.commandLine()));
+              case zsh, fish -> script("completion." + shell);
+            });
+    out().flush();
+    return ExitCode.DONE.code();
+  }
+
+  private static CommandLine withClusterOptions(CommandLine line) {
+    var command = line.getCommandSpec();
+    if (command.parent() == null || KubernetesOptionsHelp.isForwarded(command)) {
+      command
+          .addOption(OptionSpec.builder("--kubeconfig").type(Path.class).build())
+          .addOption(OptionSpec.builder("--context").type(String.class).build());
+      if (command.findOption("--node") == null) {
+        command.addOption(OptionSpec.builder("--node").type(String.class).build());
+      }
     }
+    line.getSubcommands().values().forEach(CompletionCommand::withClusterOptions);
+    return line;
+  }
 
-    @Parameters(
-            paramLabel = "SHELL",
-            description = "Shell to generate the script for: ${COMPLETION-CANDIDATES}.")
-    private Shell shell = Shell.bash;
-
-    @Override
-    public Integer call() {
-
-        out().print(
-                        switch (shell) {
-                            case bash ->
-                                    AutoComplete.bash(
-                                            "selvedge", withClusterOptions(Selvedge.commandLine()));
-                            case zsh, fish -> script("completion." + shell);
-                        });
-        out().flush();
-        return ExitCode.DONE.code();
+  private static String script(String name) {
+    try (var in = Objects.requireNonNull(CompletionCommand.class.getResourceAsStream(name))) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
     }
-
-    private static CommandLine withClusterOptions(CommandLine line) {
-        var command = line.getCommandSpec();
-        if (command.parent() == null || KubernetesOptionsHelp.isForwarded(command)) {
-            command.addOption(OptionSpec.builder("--kubeconfig").type(Path.class).build())
-                    .addOption(OptionSpec.builder("--context").type(String.class).build());
-            if (command.findOption("--node") == null) {
-                command.addOption(OptionSpec.builder("--node").type(String.class).build());
-            }
-        }
-        line.getSubcommands().values().forEach(CompletionCommand::withClusterOptions);
-        return line;
-    }
-
-    private static String script(String name) {
-        try (var in = Objects.requireNonNull(CompletionCommand.class.getResourceAsStream(name))) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
-        }
-    }
+  }
 }

@@ -28,252 +28,244 @@ import picocli.CommandLine.Option;
 
 /** Implements {@code selvedge console}, which gets a one-time link to the web console. */
 @Command(
-        name = "console",
-        description = {
-            "Open the read-only web console in a browser.",
-            "On a workstation, the command forwards a local port to the cluster until you stop it."
-                    + " On a cloud node, it prints a link and the SSH command that forwards the"
-                    + " port, which also works without the API server."
-        },
-        footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
+    name = "console",
+    description = {
+      "Open the read-only web console in a browser.",
+      "On a workstation, the command forwards a local port to the cluster until you stop it."
+          + " On a cloud node, it prints a link and the SSH command that forwards the"
+          + " port, which also works without the API server."
+    },
+    footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
 final class ConsoleCommand extends CliCommand {
-    private static final int MAX_PORT = 65_535;
-    private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(5);
+  private static final int MAX_PORT = 65_535;
+  private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(5);
 
-    @Mixin private final NodeSocketClient node = new NodeSocketClient();
+  @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
-    @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
 
-    @Mixin private KubernetesOptions kubernetes;
+  @Mixin private KubernetesOptions kubernetes;
 
-    @Mixin private OutputOption output;
+  @Mixin private OutputOption output;
 
-    @Option(names = "--no-browser", description = "Print the link without opening a browser.")
-    private boolean noBrowser;
+  @Option(names = "--no-browser", description = "Print the link without opening a browser.")
+  private boolean noBrowser;
 
-    @Option(
-            names = "--port",
-            paramLabel = "PORT",
-            description =
-                    "Port on the host of the browser that is forwarded to the console (default:"
-                            + " 7780 if it is free).")
-    private @Nullable Integer port;
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description =
+          "Port on the host of the browser that is forwarded to the console (default:"
+              + " 7780 if it is free).")
+  private @Nullable Integer port;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        if (port != null && (port < 1 || port > MAX_PORT)) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "invalid --port %d: must be from 1 to %d".formatted(port, MAX_PORT));
-        }
-        var given = spec.commandLine().getParseResult();
-        boolean selectsNode =
-                lab.isGiven()
-                        || given.hasMatchedOption("--config")
-                        || given.hasMatchedOption("--socket");
-        if (selectsNode || !kubernetes.isGiven()) {
-            var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
-            if (local.isPresent()) {
-                return showOnNode(link(local.get()));
-            }
-            var socket = lab.socket(null);
-            if (socket.isPresent()) {
-                var link = link(socket.get());
-                int forwarded = lab.forwardConsole(link.port(), port);
-                show(link, forwarded, url -> openBrowser(() -> url));
-                return ExitCode.DONE.code();
-            }
-        }
-        return forwardFromCluster();
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (port != null && (port < 1 || port > MAX_PORT)) {
+      throw new CommandException(
+          ExitCode.USAGE, "invalid --port %d: must be from 1 to %d".formatted(port, MAX_PORT));
     }
-
-    private static ConsoleLink link(Path socket) throws IOException {
-        return Json.fromTree(
-                NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST), ConsoleLink.class);
-    }
-
-    private int showOnNode(ConsoleLink link) {
-        int remote = link.port();
-        int local = port == null ? remote : port;
-        show(
-                link,
-                local,
-                _ -> false,
-                // Without the option and the address, ssh continues if another program has the
-                // local port, and that program would receive the link.
-                ("from another host, first forward the port: ssh -N -o ExitOnForwardFailure=yes"
-                                + " -L 127.0.0.1:%d:127.0.0.1:%d %s")
-                        .formatted(local, remote, sshDestination(link.node())));
+    var given = spec.commandLine().getParseResult();
+    boolean selectsNode =
+        lab.isGiven() || given.hasMatchedOption("--config") || given.hasMatchedOption("--socket");
+    if (selectsNode || !kubernetes.isGiven()) {
+      var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
+      if (local.isPresent()) {
+        return showOnNode(link(local.get()));
+      }
+      var socket = lab.socket(null);
+      if (socket.isPresent()) {
+        var link = link(socket.get());
+        int forwarded = lab.forwardConsole(link.port(), port);
+        show(link, forwarded, url -> openBrowser(() -> url));
         return ExitCode.DONE.code();
+      }
     }
+    return forwardFromCluster();
+  }
 
-    /** Returns the user and address of the current SSH session, or else the node's name. */
-    private static String sshDestination(String node) {
-        var connection = System.getenv().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
-        var user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
-        return connection.length == 4
-                ? "%s%s@%s"
-                        .formatted(
-                                connection[3].equals("22") ? "" : "-p " + connection[3] + " ",
-                                user,
-                                connection[2])
-                : user + "@" + node;
-    }
+  private static ConsoleLink link(Path socket) throws IOException {
+    return Json.fromTree(
+        NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST), ConsoleLink.class);
+  }
 
-    private int forwardFromCluster() throws IOException, InterruptedException {
-        try (var client = kubernetes.connect()) {
-            var pods = new AgentPodClient(client);
-            var relay = pods.named(ConsoleRelay.POD);
-            var pod = relay == null ? authority(pods) : relay;
-            var link = relay == null ? linkByExec(pods, pod) : linkByRelay(pods, relay);
-            // On the authority's host, the console has just started to listen on the default port.
-            int local = freePort();
-            var path = path(link);
+  private int showOnNode(ConsoleLink link) {
+    int remote = link.port();
+    int local = port == null ? remote : port;
+    show(
+        link,
+        local,
+        _ -> false,
+        // Without the option and the address, ssh continues if another program has the
+        // local port, and that program would receive the link.
+        ("from another host, first forward the port: ssh -N -o ExitOnForwardFailure=yes"
+                + " -L 127.0.0.1:%d:127.0.0.1:%d %s")
+            .formatted(local, remote, sshDestination(link.node())));
+    return ExitCode.DONE.code();
+  }
 
-            try (var forward =
-                            pods.portForward(
-                                    pod,
-                                    relay == null ? link.port() : ConsoleServer.DEFAULT_PORT,
-                                    local);
-                    var console =
-                            new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
-                if (!console.isReachable()) {
-                    throw forwardFailure(pod.name());
-                }
-                // A browser that is installed as a snap cannot read /tmp or hidden files.
-                var home = Path.of(System.getProperty("user.home"));
-                show(
-                        link,
-                        forward.getLocalPort(),
-                        _ -> openBrowser(() -> console.writeRedirectPage(home).toString()),
-                        "to end the session and stop forwarding the port: Ctrl-C");
-                while (forward.isAlive()) {
-                    Thread.sleep(FORWARD_CHECK_INTERVAL);
-                    if (!forward.getServerThrowables().isEmpty()) {
-                        forward.getServerThrowables().clear();
-                        if (!console.isReachable()) {
-                            break;
-                        }
-                    }
-                }
+  /** Returns the user and address of the current SSH session, or else the node's name. */
+  private static String sshDestination(String node) {
+    var connection = System.getenv().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
+    var user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+    return connection.length == 4
+        ? "%s%s@%s"
+            .formatted(
+                connection[3].equals("22") ? "" : "-p " + connection[3] + " ", user, connection[2])
+        : user + "@" + node;
+  }
+
+  private int forwardFromCluster() throws IOException, InterruptedException {
+    try (var client = kubernetes.connect()) {
+      var pods = new AgentPodClient(client);
+      var relay = pods.named(ConsoleRelay.POD);
+      var pod = relay == null ? authority(pods) : relay;
+      var link = relay == null ? linkByExec(pods, pod) : linkByRelay(pods, relay);
+      // On the authority's host, the console has just started to listen on the default port.
+      int local = freePort();
+      var path = path(link);
+
+      try (var forward =
+              pods.portForward(
+                  pod, relay == null ? link.port() : ConsoleServer.DEFAULT_PORT, local);
+          var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
+        if (!console.isReachable()) {
+          throw forwardFailure(pod.name());
+        }
+        // A browser that is installed as a snap cannot read /tmp or hidden files.
+        var home = Path.of(System.getProperty("user.home"));
+        show(
+            link,
+            forward.getLocalPort(),
+            _ -> openBrowser(() -> console.writeRedirectPage(home).toString()),
+            "to end the session and stop forwarding the port: Ctrl-C");
+        while (forward.isAlive()) {
+          Thread.sleep(FORWARD_CHECK_INTERVAL);
+          if (!forward.getServerThrowables().isEmpty()) {
+            forward.getServerThrowables().clear();
+            if (!console.isReachable()) {
+              break;
             }
-            throw forwardFailure(pod.name());
+          }
         }
+      }
+      throw forwardFailure(pod.name());
     }
+  }
 
-    private static AgentPodClient.Pod authority(AgentPodClient pods) throws IOException {
-        try {
-            return pods.authority();
-        } catch (IOException forbidden) {
-            throw new IOException(
-                    forbidden.getMessage()
-                            + ". Viewers need the pod console-0, which is not running; see the Helm value console.viewers",
-                    forbidden);
-        }
+  private static AgentPodClient.Pod authority(AgentPodClient pods) throws IOException {
+    try {
+      return pods.authority();
+    } catch (IOException forbidden) {
+      throw new IOException(
+          forbidden.getMessage()
+              + ". Viewers need the pod console-0, which is not running; see the Helm value"
+              + " console.viewers",
+          forbidden);
     }
+  }
 
-    private static ConsoleLink linkByExec(AgentPodClient pods, AgentPodClient.Pod pod)
-            throws IOException {
-        var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
-        if (answer.exitCode() != 0) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "failed to get a link from pod %s: %s"
-                            .formatted(pod.name(), answer.err().strip()));
-        }
-        return Json.read(answer.out(), ConsoleLink.class);
+  private static ConsoleLink linkByExec(AgentPodClient pods, AgentPodClient.Pod pod)
+      throws IOException {
+    var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
+    if (answer.exitCode() != 0) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "failed to get a link from pod %s: %s".formatted(pod.name(), answer.err().strip()));
     }
+    return Json.read(answer.out(), ConsoleLink.class);
+  }
 
-    private static ConsoleLink linkByRelay(AgentPodClient pods, AgentPodClient.Pod pod)
-            throws IOException, InterruptedException {
-        var reply = pods.requestLine(pod, ConsoleRelay.LINK_PORT, ConsoleServer.LINK_REQUEST);
-        if (reply.length == 0) {
-            throw forwardFailure(pod.name());
-        }
-        return Json.fromTree(NodeSocketClient.body(pod.name(), reply), ConsoleLink.class);
+  private static ConsoleLink linkByRelay(AgentPodClient pods, AgentPodClient.Pod pod)
+      throws IOException, InterruptedException {
+    var reply = pods.requestLine(pod, ConsoleRelay.LINK_PORT, ConsoleServer.LINK_REQUEST);
+    if (reply.length == 0) {
+      throw forwardFailure(pod.name());
     }
+    return Json.fromTree(NodeSocketClient.body(pod.name(), reply), ConsoleLink.class);
+  }
 
-    private static CommandException forwardFailure(String pod) {
-        return new CommandException(
-                ExitCode.UNREACHABLE,
-                ("failed to forward a port to pod %s: check that the pod is running and that you"
-                                + " may create pods/portforward. Without the API server, run"
-                                + " 'selvedge console' on the cloud node")
-                        .formatted(pod));
+  private static CommandException forwardFailure(String pod) {
+    return new CommandException(
+        ExitCode.UNREACHABLE,
+        ("failed to forward a port to pod %s: check that the pod is running and that you"
+                + " may create pods/portforward. Without the API server, run"
+                + " 'selvedge console' on the cloud node")
+            .formatted(pod));
+  }
+
+  /** Returns the local port to forward, or 0 for any free port. */
+  private int freePort() {
+    int wanted = port == null ? ConsoleServer.DEFAULT_PORT : port;
+    try (var _ = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
+      return wanted;
+    } catch (IOException inUse) {
+      if (port == null) {
+        return 0;
+      }
+      throw new CommandException(
+          ExitCode.USAGE,
+          "cannot listen on port %d (%s): choose another --port"
+              .formatted(wanted, inUse.getMessage()),
+          inUse);
     }
+  }
 
-    /** Returns the local port to forward, or 0 for any free port. */
-    private int freePort() {
-        int wanted = port == null ? ConsoleServer.DEFAULT_PORT : port;
-        try (var _ = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
-            return wanted;
-        } catch (IOException inUse) {
-            if (port == null) {
-                return 0;
-            }
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "cannot listen on port %d (%s): choose another --port"
-                            .formatted(wanted, inUse.getMessage()),
-                    inUse);
-        }
+  private static String path(ConsoleLink link) {
+    // Any other text, such as "@example.org/", could make the link refer to another host.
+    if (!link.path().matches("/login\\?token=[\\w-]+")) {
+      throw new CommandException(
+          ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
     }
+    return link.path();
+  }
 
-    private static String path(ConsoleLink link) {
-        // Any other text, such as "@example.org/", could make the link refer to another host.
-        if (!link.path().matches("/login\\?token=[\\w-]+")) {
-            throw new CommandException(
-                    ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
-        }
-        return link.path();
+  /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
+  private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
+    var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
+
+    if (output.isStructured()) {
+
+      output.print(out(), () -> url, () -> link.withUrl(url));
+      return;
     }
+    // These lines are not wrapped, so that they can be copied.
+    out().printf("the console of %s is at %s%n", link.node(), url);
+    out()
+        .printf(
+            "  - the link works once, within %d minutes%s%n",
+            Duration.ofSeconds(link.validSeconds()).toMinutes(),
+            !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
+    Stream.of(hints).forEach(hint -> out().println("  - " + hint));
+    out().flush();
+  }
 
-    /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
-    private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
-        var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
+  /** Supplies the URL or file that a browser opens. */
+  @FunctionalInterface
+  private interface BrowserTarget {
+    String get() throws IOException;
+  }
 
-        if (output.isStructured()) {
-
-            output.print(out(), () -> url, () -> link.withUrl(url));
-            return;
-        }
-        // These lines are not wrapped, so that they can be copied.
-        out().printf("the console of %s is at %s%n", link.node(), url);
-        out().printf(
-                        "  - the link works once, within %d minutes%s%n",
-                        Duration.ofSeconds(link.validSeconds()).toMinutes(),
-                        !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
-        Stream.of(hints).forEach(hint -> out().println("  - " + hint));
-        out().flush();
+  /** Starts the user's browser, and returns false if this host has no desktop. */
+  private static boolean openBrowser(BrowserTarget target) {
+    var environment = System.getenv();
+    var program = environment.getOrDefault("BROWSER", "");
+    if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {
+      program = "open";
+    } else if (program.isEmpty()) {
+      if (!environment.containsKey("DISPLAY") && !environment.containsKey("WAYLAND_DISPLAY")) {
+        return false;
+      }
+      program = "xdg-open";
     }
-
-    /** Supplies the URL or file that a browser opens. */
-    @FunctionalInterface
-    private interface BrowserTarget {
-        String get() throws IOException;
+    try {
+      new ProcessBuilder(program, target.get())
+          .redirectErrorStream(true)
+          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+          .start();
+      return true;
+    } catch (IOException failed) {
+      return false;
     }
-
-    /** Starts the user's browser, and returns false if this host has no desktop. */
-    private static boolean openBrowser(BrowserTarget target) {
-        var environment = System.getenv();
-        var program = environment.getOrDefault("BROWSER", "");
-        if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {
-            program = "open";
-        } else if (program.isEmpty()) {
-            if (!environment.containsKey("DISPLAY")
-                    && !environment.containsKey("WAYLAND_DISPLAY")) {
-                return false;
-            }
-            program = "xdg-open";
-        }
-        try {
-            new ProcessBuilder(program, target.get())
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            return true;
-        } catch (IOException failed) {
-            return false;
-        }
-    }
+  }
 }

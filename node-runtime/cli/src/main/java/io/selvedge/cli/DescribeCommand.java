@@ -39,313 +39,305 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge describe}, which shows everything that is known about an object. */
 @Command(
-        name = "describe",
-        description = "Show the state, tunnels, problems and recent events of an object.",
-        footer = {
-            "  selvedge describe node edge1",
-            "  selvedge describe tunnel edge1:edge2",
-            "  selvedge describe svc till -n shop"
-        })
+    name = "describe",
+    description = "Show the state, tunnels, problems and recent events of an object.",
+    footer = {
+      "  selvedge describe node edge1",
+      "  selvedge describe tunnel edge1:edge2",
+      "  selvedge describe svc till -n shop"
+    })
 final class DescribeCommand extends CliCommand {
-    private static final int MAX_EVENTS = 10;
-    private static final int MAX_PRINTED_TUNNELS = 30;
+  private static final int MAX_EVENTS = 10;
+  private static final int MAX_PRINTED_TUNNELS = 30;
 
-    /** The most objects to describe at once, because each needs a query of the history. */
-    private static final int MAX_OBJECTS = 100;
+  /** The most objects to describe at once, because each needs a query of the history. */
+  private static final int MAX_OBJECTS = 100;
 
-    /** The kinds whose problems are found by the health checks of nodes. */
-    private static final Set<String> CHECKED_KINDS =
-            Set.of("Node", ObjectKindNames.TUNNEL, "Community", "Pod", "Fabric");
+  /** The kinds whose problems are found by the health checks of nodes. */
+  private static final Set<String> CHECKED_KINDS =
+      Set.of("Node", ObjectKindNames.TUNNEL, "Community", "Pod", "Fabric");
 
-    @Mixin private ManifestSourceOptions manifests;
+  @Mixin private ManifestSourceOptions manifests;
 
-    @Parameters(
-            arity = "1..*",
-            paramLabel = "KIND [NAME]",
-            description = "Objects to describe, given as for 'selvedge get'.")
-    private List<String> words = List.of();
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "KIND [NAME]",
+      description = "Objects to describe, given as for 'selvedge get'.")
+  private List<String> words = List.of();
 
-    @Mixin private NamespaceOption namespace;
+  @Mixin private NamespaceOption namespace;
 
-    @Option(
-            names = {"-A", "--all-namespaces"},
-            description =
-                    "Search all namespaces (default, unless the kubeconfig context sets one).")
-    private boolean allNamespaces;
+  @Option(
+      names = {"-A", "--all-namespaces"},
+      description = "Search all namespaces (default, unless the kubeconfig context sets one).")
+  private boolean allNamespaces;
 
-    @Mixin private LabelSelectorOption labels;
-    @Mixin private OutputOption output;
+  @Mixin private LabelSelectorOption labels;
+  @Mixin private OutputOption output;
 
-    /** The output of {@code selvedge describe -o json}. */
-    record Output(List<ObjectDetails> items) {}
+  /** The output of {@code selvedge describe -o json}. */
+  record Output(List<ObjectDetails> items) {}
 
-    /**
-     * An object with the fields that {@code selvedge get} prints, and its tunnels, problems and
-     * events.
-     *
-     * @param parts the Communities into which a label splits this Community
-     * @param tunnels the tunnels that the object depends on
-     * @param events the latest entries of its history
-     */
-    record ObjectDetails(
-            String kind,
-            String name,
-            ListedObject.Metadata metadata,
-            String file,
-            @Nullable Integer line,
-            ListedObject.DeclarationStatus status,
-            @Nullable Map<String, Object> manifest,
-            @Nullable Record live,
-            List<FabricStatus.Community> parts,
-            List<FabricStatus.Tunnel> tunnels,
-            List<String> problems,
-            List<HistoryReply.Entry> events) {}
+  /**
+   * An object with the fields that {@code selvedge get} prints, and its tunnels, problems and
+   * events.
+   *
+   * @param parts the Communities into which a label splits this Community
+   * @param tunnels the tunnels that the object depends on
+   * @param events the latest entries of its history
+   */
+  record ObjectDetails(
+      String kind,
+      String name,
+      ListedObject.Metadata metadata,
+      String file,
+      @Nullable Integer line,
+      ListedObject.DeclarationStatus status,
+      @Nullable Map<String, Object> manifest,
+      @Nullable Record live,
+      List<FabricStatus.Community> parts,
+      List<FabricStatus.Tunnel> tunnels,
+      List<String> problems,
+      List<HistoryReply.Entry> events) {}
 
-    private record Description(
-            ListedObject object,
-            List<ListedObject> parts,
-            List<ListedObject> tunnels,
-            List<String> problems,
-            List<HistoryReply.Entry> events) {}
+  private record Description(
+      ListedObject object,
+      List<ListedObject> parts,
+      List<ListedObject> tunnels,
+      List<String> problems,
+      List<HistoryReply.Entry> events) {}
 
-    @Override
-    public Integer call() {
-        var selectors = ObjectSelector.parse(words, allNamespaces ? null : namespace.name());
-        var lister = new ObjectLister(manifests.location());
-        var descriptions = describeAll(lister, selectors);
-        output.print(
-                out(),
-                () -> Texts.join("\n\n", descriptions, DescribeCommand::text),
-                () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
+  @Override
+  public Integer call() {
+    var selectors = ObjectSelector.parse(words, allNamespaces ? null : namespace.name());
+    var lister = new ObjectLister(manifests.location());
+    var descriptions = describeAll(lister, selectors);
+    output.print(
+        out(),
+        () -> Texts.join("\n\n", descriptions, DescribeCommand::text),
+        () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
 
-        if (descriptions.isEmpty()) {
-            printNotice(
-                    "no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
-        }
-        lister.warnings().forEach(each -> printNotice(Terminal.wrap("warning: " + each)));
-
-        return ExitCode.DONE.code();
+    if (descriptions.isEmpty()) {
+      printNotice("no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
     }
+    lister.warnings().forEach(each -> printNotice(Terminal.wrap("warning: " + each)));
 
-    private List<Description> describeAll(ObjectLister lister, List<ObjectSelector> selectors) {
-        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-            var objects = labels.filter(lister, lister.select(selectors));
-            if (objects.size() > MAX_OBJECTS) {
-                throw new CommandException(
-                        ExitCode.USAGE,
-                        "%d objects match, but at most %d can be described: specify a name"
-                                .formatted(objects.size(), MAX_OBJECTS));
-            }
-            var tunnels = lister.tunnels();
-            return objects.stream().map(each -> describe(lister, each, tunnels)).toList();
-        }
+    return ExitCode.DONE.code();
+  }
+
+  private List<Description> describeAll(ObjectLister lister, List<ObjectSelector> selectors) {
+    try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
+      var objects = labels.filter(lister, lister.select(selectors));
+      if (objects.size() > MAX_OBJECTS) {
+        throw new CommandException(
+            ExitCode.USAGE,
+            "%d objects match, but at most %d can be described: specify a name"
+                .formatted(objects.size(), MAX_OBJECTS));
+      }
+      var tunnels = lister.tunnels();
+      return objects.stream().map(each -> describe(lister, each, tunnels)).toList();
     }
+  }
 
-    private static Description describe(
-            ObjectLister lister, ListedObject object, List<ListedObject> allTunnels) {
-        var parts =
-                object.selection().splitBy().isEmpty()
-                        ? List.<ListedObject>of()
-                        : lister
-                                .select(List.of(new ObjectSelector("Community", null, null)))
-                                .stream()
-                                .filter(each -> each.name().startsWith(object.name() + "="))
-                                .toList();
-        var nodes = new HashSet<>(nodes(object));
-        parts.forEach(part -> nodes.addAll(part.members()));
-        Predicate<ListedObject> isRelevant =
-                tunnel -> {
-                    var ends = nodes(tunnel);
-                    return switch (object.kind()) {
-                        case "Node", "Pod" -> ends.stream().anyMatch(nodes::contains);
-                        case "Community" -> nodes.containsAll(ends);
-                        default -> false;
-                    };
-                };
-        return new Description(
-                object,
-                parts,
-                allTunnels.stream().filter(isRelevant).toList(),
-                problems(lister, object, nodes),
-                events(lister, object));
-    }
-
-    /** Returns the names of the nodes on which an object depends. */
-    private static List<String> nodes(ListedObject object) {
-        return switch (object.kind()) {
-            case "Node" -> List.of(object.name());
-            case ObjectKindNames.TUNNEL -> List.of(object.name().split(":", -1));
-            case "Pod" -> List.of(object.cells().getOrDefault("NODE", ""));
-            case "Community" -> object.members();
-            default -> List.of();
+  private static Description describe(
+      ObjectLister lister, ListedObject object, List<ListedObject> allTunnels) {
+    var parts =
+        object.selection().splitBy().isEmpty()
+            ? List.<ListedObject>of()
+            : lister.select(List.of(new ObjectSelector("Community", null, null))).stream()
+                .filter(each -> each.name().startsWith(object.name() + "="))
+                .toList();
+    var nodes = new HashSet<>(nodes(object));
+    parts.forEach(part -> nodes.addAll(part.members()));
+    Predicate<ListedObject> isRelevant =
+        tunnel -> {
+          var ends = nodes(tunnel);
+          return switch (object.kind()) {
+            case "Node", "Pod" -> ends.stream().anyMatch(nodes::contains);
+            case "Community" -> nodes.containsAll(ends);
+            default -> false;
+          };
         };
-    }
+    return new Description(
+        object,
+        parts,
+        allTunnels.stream().filter(isRelevant).toList(),
+        problems(lister, object, nodes),
+        events(lister, object));
+  }
 
-    private static List<String> problems(
-            ObjectLister lister, ListedObject object, Set<String> nodes) {
-        var problems = new LinkedHashSet<String>();
-        boolean isFabric = object.kind().equals("Fabric");
-        var cells = object.cells();
-        problems.add(cells.getOrDefault("PROBLEM", ""));
-        lister.revocation(object).ifPresent(problems::add);
-        var warning = object.selection().warning();
-        if (!warning.isEmpty() && lister.readsKubernetes()) {
-            problems.add("warning: " + warning);
-        }
-        var declared = object.declared();
-        boolean hasError =
-                declared != null
-                        && declared.acceptance() != ManifestObjectStatus.Acceptance.ACCEPTED;
-        var subjects =
-                new HashSet<>(List.of(ObjectKindNames.plural(object.kind()) + "/" + object.name()));
-        nodes.forEach(node -> subjects.add("nodes/" + node));
-        if (hasError && declared != null) {
-            subjects.add(declared.file());
-        }
-        var all = new ArrayList<>(lister.rejections());
-        if (CHECKED_KINDS.contains(object.kind())) {
-            lister.queryOrWarn(
-                            "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS,
-                            FabricHealth.class)
-                    .ifPresent(checks -> all.addAll(checks.allProblems()));
-        }
-        all.stream()
-                .filter(each -> isFabric || subjects.contains(each.subject()))
-                .forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
-        problems.add(cells.getOrDefault("CAUSE", ""));
-        object.live(StatusReply.Node.class)
-                .map(StatusReply.Node::health)
-                .map(FabricStatus.NodeHealthPeriod::cause)
-                .ifPresent(problems::add);
-        problems.remove("");
-        if (hasError && problems.isEmpty()) {
-            problems.add("the manifest has an error; for details, run: selvedge doctor");
-        }
-        return List.copyOf(problems);
-    }
+  /** Returns the names of the nodes on which an object depends. */
+  private static List<String> nodes(ListedObject object) {
+    return switch (object.kind()) {
+      case "Node" -> List.of(object.name());
+      case ObjectKindNames.TUNNEL -> List.of(object.name().split(":", -1));
+      case "Pod" -> List.of(object.cells().getOrDefault("NODE", ""));
+      case "Community" -> object.members();
+      default -> List.of();
+    };
+  }
 
-    private static List<HistoryReply.Entry> events(ObjectLister lister, ListedObject object) {
-        var kind =
-                switch (object.kind()) {
-                    case "Node", ObjectKindNames.TUNNEL, "Service", "Community" ->
-                            object.kind().toLowerCase(Locale.ROOT);
-                    case "Fabric" -> "fabric";
-                    case "Cluster" -> "membership";
-                    default -> object.kind().endsWith("Policy") ? "policy" : null;
-                };
-        if (kind == null) {
-            return List.of();
-        }
-        if (!object.selection().splitBy().isEmpty()) {
-            // Only the parts of a split Community have members.
-            var all =
-                    lister.queryOrWarn(
-                            "GET /v1/history?kind=community&notes=false&limit=1000",
-                            HistoryReply.class);
-            return latestEvents(
-                    all.stream()
-                            .flatMap(each -> each.entries().stream())
-                            .filter(each -> each.name().startsWith(object.name() + "="))
-                            .toList(),
-                    false);
-        }
-        var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
-        var history =
-                lister.queryOrWarn(
-                        "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
-                                .formatted(name, kind, 4 * MAX_EVENTS),
-                        HistoryReply.class);
-        var entries = history.map(HistoryReply::entries).orElse(List.of());
-        return latestEvents(entries, kind.equals("node"));
+  private static List<String> problems(
+      ObjectLister lister, ListedObject object, Set<String> nodes) {
+    var problems = new LinkedHashSet<String>();
+    boolean isFabric = object.kind().equals("Fabric");
+    var cells = object.cells();
+    problems.add(cells.getOrDefault("PROBLEM", ""));
+    lister.revocation(object).ifPresent(problems::add);
+    var warning = object.selection().warning();
+    if (!warning.isEmpty() && lister.readsKubernetes()) {
+      problems.add("warning: " + warning);
     }
-
-    /**
-     * Returns the latest events that contain new information. A node is also declared again when
-     * only data changes that the message omits, such as its keys.
-     */
-    static List<HistoryReply.Entry> latestEvents(List<HistoryReply.Entry> entries, boolean isNode) {
-        var events = new ArrayList<HistoryReply.Entry>();
-        var declaration = "";
-        for (var entry : entries) {
-            var event = entry.event();
-            boolean repeated =
-                    isNode && event.equals("declared") && entry.message().equals(declaration);
-            if (event.equals("declared") || event.equals("removed")) {
-                declaration = entry.message();
-            }
-            if (!repeated && !HistoryCommand.isInternal(entry)) {
-                events.add(entry);
-            }
-        }
-        return events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
+    var declared = object.declared();
+    boolean hasError =
+        declared != null && declared.acceptance() != ManifestObjectStatus.Acceptance.ACCEPTED;
+    var subjects =
+        new HashSet<>(List.of(ObjectKindNames.plural(object.kind()) + "/" + object.name()));
+    nodes.forEach(node -> subjects.add("nodes/" + node));
+    if (hasError && declared != null) {
+      subjects.add(declared.file());
     }
+    var all = new ArrayList<>(lister.rejections());
+    if (CHECKED_KINDS.contains(object.kind())) {
+      lister
+          .queryOrWarn(
+              "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS, FabricHealth.class)
+          .ifPresent(checks -> all.addAll(checks.allProblems()));
+    }
+    all.stream()
+        .filter(each -> isFabric || subjects.contains(each.subject()))
+        .forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
+    problems.add(cells.getOrDefault("CAUSE", ""));
+    object
+        .live(StatusReply.Node.class)
+        .map(StatusReply.Node::health)
+        .map(FabricStatus.NodeHealthPeriod::cause)
+        .ifPresent(problems::add);
+    problems.remove("");
+    if (hasError && problems.isEmpty()) {
+      problems.add("the manifest has an error; for details, run: selvedge doctor");
+    }
+    return List.copyOf(problems);
+  }
 
-    private static String text(Description description) {
-        var object = description.object();
-        var state = new TextTable("Kind:", object.kind());
-        object.cells()
-                .forEach((header, value) -> {
-                    if (!value.isEmpty() && !Set.of("PROBLEM", "CAUSE").contains(header)) {
-                        var label = header.charAt(0) + header.substring(1).toLowerCase(Locale.ROOT);
-                        state.row(
-                                label.replace("cidr", "CIDR").replace("Cidr", "CIDR") + ":", value);
-                    }
-                });
-        var text = new StringBuilder(state.toString());
-        var spec = object.spec();
-        if (!spec.isEmpty() && !Set.of("Node", "Community", "Pod").contains(object.kind())) {
-            text.append("\nSpec:\n").append(YamlText.of(spec).indent(2));
-        }
-        if (!description.parts().isEmpty()) {
-            text.append("\nSplit into:\n")
-                    .append(GetCommand.tables(description.parts(), new NoHeadersOption()));
-        }
-        var tunnels = description.tunnels();
-        if (!tunnels.isEmpty()) {
-            var printed =
-                    tunnels.stream()
-                            .sorted(
-                                    Comparator.comparing(each ->
-                                            tunnel(each).state() == TunnelHealth.ESTABLISHED))
-                            .limit(MAX_PRINTED_TUNNELS)
-                            .toList();
-            text.append("\nTunnels:\n").append(GetCommand.tables(printed, new NoHeadersOption()));
-            if (printed.size() < tunnels.size()) {
-                text.append(
-                        "%d more tunnels are not shown; to list all, run: selvedge get tunnels\n"
-                                .formatted(tunnels.size() - printed.size()));
-            }
-        }
+  private static List<HistoryReply.Entry> events(ObjectLister lister, ListedObject object) {
+    var kind =
+        switch (object.kind()) {
+          case "Node", ObjectKindNames.TUNNEL, "Service", "Community" ->
+              object.kind().toLowerCase(Locale.ROOT);
+          case "Fabric" -> "fabric";
+          case "Cluster" -> "membership";
+          default -> object.kind().endsWith("Policy") ? "policy" : null;
+        };
+    if (kind == null) {
+      return List.of();
+    }
+    if (!object.selection().splitBy().isEmpty()) {
+      // Only the parts of a split Community have members.
+      var all =
+          lister.queryOrWarn(
+              "GET /v1/history?kind=community&notes=false&limit=1000", HistoryReply.class);
+      return latestEvents(
+          all.stream()
+              .flatMap(each -> each.entries().stream())
+              .filter(each -> each.name().startsWith(object.name() + "="))
+              .toList(),
+          false);
+    }
+    var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
+    var history =
+        lister.queryOrWarn(
+            "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
+                .formatted(name, kind, 4 * MAX_EVENTS),
+            HistoryReply.class);
+    var entries = history.map(HistoryReply::entries).orElse(List.of());
+    return latestEvents(entries, kind.equals("node"));
+  }
+
+  /**
+   * Returns the latest events that contain new information. A node is also declared again when only
+   * data changes that the message omits, such as its keys.
+   */
+  static List<HistoryReply.Entry> latestEvents(List<HistoryReply.Entry> entries, boolean isNode) {
+    var events = new ArrayList<HistoryReply.Entry>();
+    var declaration = "";
+    for (var entry : entries) {
+      var event = entry.event();
+      boolean repeated = isNode && event.equals("declared") && entry.message().equals(declaration);
+      if (event.equals("declared") || event.equals("removed")) {
+        declaration = entry.message();
+      }
+      if (!repeated && !HistoryCommand.isInternal(entry)) {
+        events.add(entry);
+      }
+    }
+    return events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
+  }
+
+  private static String text(Description description) {
+    var object = description.object();
+    var state = new TextTable("Kind:", object.kind());
+    object
+        .cells()
+        .forEach((header, value) -> {
+          if (!value.isEmpty() && !Set.of("PROBLEM", "CAUSE").contains(header)) {
+            var label = header.charAt(0) + header.substring(1).toLowerCase(Locale.ROOT);
+            state.row(label.replace("cidr", "CIDR").replace("Cidr", "CIDR") + ":", value);
+          }
+        });
+    var text = new StringBuilder(state.toString());
+    var spec = object.spec();
+    if (!spec.isEmpty() && !Set.of("Node", "Community", "Pod").contains(object.kind())) {
+      text.append("\nSpec:\n").append(YamlText.of(spec).indent(2));
+    }
+    if (!description.parts().isEmpty()) {
+      text.append("\nSplit into:\n")
+          .append(GetCommand.tables(description.parts(), new NoHeadersOption()));
+    }
+    var tunnels = description.tunnels();
+    if (!tunnels.isEmpty()) {
+      var printed =
+          tunnels.stream()
+              .sorted(
+                  Comparator.comparing(each -> tunnel(each).state() == TunnelHealth.ESTABLISHED))
+              .limit(MAX_PRINTED_TUNNELS)
+              .toList();
+      text.append("\nTunnels:\n").append(GetCommand.tables(printed, new NoHeadersOption()));
+      if (printed.size() < tunnels.size()) {
         text.append(
-                description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
-        description.problems().forEach(each -> text.append("! ").append(each).append('\n'));
-        var events =
-                HistoryCommand.table(description.events(), !description.parts().isEmpty())
-                        .optional("EVENT", "CAUSE")
-                        .toCompactString();
-        return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
+            "%d more tunnels are not shown; to list all, run: selvedge get tunnels\n"
+                .formatted(tunnels.size() - printed.size()));
+      }
     }
+    text.append(description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
+    description.problems().forEach(each -> text.append("! ").append(each).append('\n'));
+    var events =
+        HistoryCommand.table(description.events(), !description.parts().isEmpty())
+            .optional("EVENT", "CAUSE")
+            .toCompactString();
+    return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
+  }
 
-    private static FabricStatus.Tunnel tunnel(ListedObject object) {
-        return object.live(FabricStatus.Tunnel.class).orElseThrow();
-    }
+  private static FabricStatus.Tunnel tunnel(ListedObject object) {
+    return object.live(FabricStatus.Tunnel.class).orElseThrow();
+  }
 
-    private static ObjectDetails details(Description description) {
-        var object = description.object();
-        return new ObjectDetails(
-                object.kind(),
-                object.name(),
-                object.metadata(),
-                object.file(),
-                object.line(),
-                object.declarationStatus(),
-                object.manifest(),
-                object.live(),
-                description.parts().stream()
-                        .flatMap(each -> each.live(FabricStatus.Community.class).stream())
-                        .toList(),
-                description.tunnels().stream().map(DescribeCommand::tunnel).toList(),
-                description.problems(),
-                description.events());
-    }
+  private static ObjectDetails details(Description description) {
+    var object = description.object();
+    return new ObjectDetails(
+        object.kind(),
+        object.name(),
+        object.metadata(),
+        object.file(),
+        object.line(),
+        object.declarationStatus(),
+        object.manifest(),
+        object.live(),
+        description.parts().stream()
+            .flatMap(each -> each.live(FabricStatus.Community.class).stream())
+            .toList(),
+        description.tunnels().stream().map(DescribeCommand::tunnel).toList(),
+        description.problems(),
+        description.events());
+  }
 }

@@ -18,36 +18,33 @@ import picocli.CommandLine.Option;
  * fabric's authorities.
  */
 @Command(
-        name = "root",
-        description = "Create the root key of a new fabric. Keep it offline, never on a node.",
-        footer = "  selvedge enroll root --to /media/usb/root")
+    name = "root",
+    description = "Create the root key of a new fabric. Keep it offline, never on a node.",
+    footer = "  selvedge enroll root --to /media/usb/root")
 final class EnrollRootCommand extends CliCommand {
-    @Option(
-            names = "--to",
-            required = true,
-            paramLabel = "DIR",
-            description = "Directory to create, preferably on removable storage.")
-    private Path directory = Path.of("");
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = "DIR",
+      description = "Directory to create, preferably on removable storage.")
+  private Path directory = Path.of("");
 
-    @Mixin private DryRunOption dryRun;
+  @Mixin private DryRunOption dryRun;
 
-    @Override
-    public Integer call() throws IOException {
-        if (dryRun.isSet()) {
-            SecretDirectory.requireAbsent(directory);
-            return dryRun.report(
-                    out(), "would create the root key of a new fabric in " + directory);
-        }
-        var root = RootKeyDirectory.create(directory, new SecureRandom());
-        return done(
-                "created the root key of a new fabric in %s, with public key %s"
-                        .formatted(directory, root.signer().key()),
-                "keep a second copy of the root key; without the root key you cannot replace a"
-                        + " lost authority",
-                ("anyone with %s controls the fabric; store it offline after you"
-                                + " create the authority")
-                        .formatted(root.key()),
-                "next: selvedge enroll authority --fabric NAME --root %s --to DIR"
-                        .formatted(directory));
+  @Override
+  public Integer call() throws IOException {
+    if (dryRun.isSet()) {
+      SecretDirectory.requireAbsent(directory);
+      return dryRun.report(out(), "would create the root key of a new fabric in " + directory);
     }
+    var root = RootKeyDirectory.create(directory, new SecureRandom());
+    return done(
+        "created the root key of a new fabric in %s, with public key %s"
+            .formatted(directory, root.signer().key()),
+        "keep a second copy of the root key; without the root key you cannot replace a"
+            + " lost authority",
+        ("anyone with %s controls the fabric; store it offline after you" + " create the authority")
+            .formatted(root.key()),
+        "next: selvedge enroll authority --fabric NAME --root %s --to DIR".formatted(directory));
+  }
 }

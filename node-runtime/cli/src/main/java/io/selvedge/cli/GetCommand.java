@@ -33,256 +33,243 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge get}, which lists objects with their current state. */
 @Command(
-        name = "get",
-        description = {
-            "List nodes, tunnels, Communities, Services, pods and other objects. Without a kind,"
-                    + " lists all objects of the desired state.",
-            "The status is accepted, partly-accepted (a part of the object is ignored),"
-                    + " last-good (the object is invalid and its last"
-                    + " valid version stays in effect) or rejected."
-        },
-        footer = {
-            "  selvedge get nodes -o wide",
-            "  selvedge get nodes -l selvedge.io/site=plant-a -o jsonpath='{.items[*].name}'",
-            "  selvedge get tunnels edge1 -w",
-            "  selvedge get pods,svc -n shop",
-            "  selvedge get community/line-1 -o yaml"
-        })
+    name = "get",
+    description = {
+      "List nodes, tunnels, Communities, Services, pods and other objects. Without a kind,"
+          + " lists all objects of the desired state.",
+      "The status is accepted, partly-accepted (a part of the object is ignored),"
+          + " last-good (the object is invalid and its last"
+          + " valid version stays in effect) or rejected."
+    },
+    footer = {
+      "  selvedge get nodes -o wide",
+      "  selvedge get nodes -l selvedge.io/site=plant-a -o jsonpath='{.items[*].name}'",
+      "  selvedge get tunnels edge1 -w",
+      "  selvedge get pods,svc -n shop",
+      "  selvedge get community/line-1 -o yaml"
+    })
 final class GetCommand extends CliCommand {
-    private enum Format {
-        text,
-        wide,
-        json,
-        yaml,
-        name,
-        jsonpath
+  private enum Format {
+    text,
+    wide,
+    json,
+    yaml,
+    name,
+    jsonpath
+  }
+
+  /** The output of {@code selvedge get -o json}. */
+  record Output(List<ObjectSummary> items) {}
+
+  /**
+   * An object with its manifest and its current state.
+   *
+   * @param file the file in the authority's manifest directory; empty if the object is not from a
+   *     file
+   * @param line null if the file no longer contains the object
+   * @param status accepted: the current manifest is in effect. partly-accepted: a part of it is
+   *     ignored. last-good: the last valid version is in effect. rejected: no version is in effect.
+   *     undeclared: the object has no manifest.
+   * @param manifest the manifest that is in effect, or null
+   * @param live the current state, as in /v1/status; for a pod, its name, node and addresses; for a
+   *     ServiceImport, its name, type, ips, ports, clusters (oldest export first) and conflicts;
+   *     for an Enrollment, its state, roles, fabricAddress, certificateUntil, recordKey and
+   *     ikeKeySha256. Null if there is none.
+   */
+  record ObjectSummary(
+      String kind,
+      String name,
+      ListedObject.Metadata metadata,
+      String file,
+      @Nullable Integer line,
+      ListedObject.DeclarationStatus status,
+      @Nullable Map<String, Object> manifest,
+      @Nullable Record live) {
+    static ObjectSummary of(ListedObject object) {
+      return new ObjectSummary(
+          object.kind(),
+          object.name(),
+          object.metadata(),
+          object.file(),
+          object.line(),
+          object.declarationStatus(),
+          object.manifest(),
+          object.live());
     }
+  }
 
-    /** The output of {@code selvedge get -o json}. */
-    record Output(List<ObjectSummary> items) {}
+  @Mixin private ManifestSourceOptions manifests;
 
-    /**
-     * An object with its manifest and its current state.
-     *
-     * @param file the file in the authority's manifest directory; empty if the object is not from a
-     *     file
-     * @param line null if the file no longer contains the object
-     * @param status accepted: the current manifest is in effect. partly-accepted: a part of it is
-     *     ignored. last-good: the last valid version is in effect. rejected: no version is in
-     *     effect. undeclared: the object has no manifest.
-     * @param manifest the manifest that is in effect, or null
-     * @param live the current state, as in /v1/status; for a pod, its name, node and addresses; for
-     *     a ServiceImport, its name, type, ips, ports, clusters (oldest export first) and
-     *     conflicts; for an Enrollment, its state, roles, fabricAddress, certificateUntil,
-     *     recordKey and ikeKeySha256. Null if there is none.
-     */
-    record ObjectSummary(
-            String kind,
-            String name,
-            ListedObject.Metadata metadata,
-            String file,
-            @Nullable Integer line,
-            ListedObject.DeclarationStatus status,
-            @Nullable Map<String, Object> manifest,
-            @Nullable Record live) {
-        static ObjectSummary of(ListedObject object) {
-            return new ObjectSummary(
-                    object.kind(),
-                    object.name(),
-                    object.metadata(),
-                    object.file(),
-                    object.line(),
-                    object.declarationStatus(),
-                    object.manifest(),
-                    object.live());
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "KIND [NAME]",
+      description =
+          "Kinds, optionally followed by names, or objects as KIND/NAME. Kinds: nodes (no), sites,"
+              + " events (ev), tunnels (tun), communities (comm), services (svc), pods (po),"
+              + " networkpolicies (netpol), serviceimports (svcim), clusters, fabric (fab),"
+              + " enrollments (the state and keys of nodes), and all other kinds of manifests. A"
+              + " tunnel's name is NODE:NODE.")
+  private List<String> words = List.of();
+
+  @Mixin private NamespaceOption namespace;
+
+  @Option(
+      names = {"-A", "--all-namespaces"},
+      description = "List all namespaces (default, unless the kubeconfig context sets one).")
+  private boolean allNamespaces;
+
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      preprocessor = JsonPathOption.ArgumentSplitter.class,
+      description =
+          "Output format: text, wide (all columns), name, json, jsonpath=TEMPLATE, or yaml to print"
+              + " the manifests in effect (default: ${DEFAULT-VALUE}).")
+  private Format format = Format.text;
+
+  @Mixin private JsonPathOption jsonPath;
+  @Mixin private NoHeadersOption headers;
+  @Mixin private LabelSelectorOption labels;
+  @Mixin private WatchOption watch;
+
+  /** The objects of the previous run of a watch, by reference; null before the first run. */
+  private @Nullable Map<String, ListedObject> previous;
+
+  private final Set<String> warned = new HashSet<>();
+
+  @Override
+  public Integer call() throws IOException {
+    var selectors =
+        ObjectSelector.parse(words.equals(List.of("all")) ? List.of() : words, selectedNamespace());
+    return watch.repeat(spec, out -> print(out, selectors));
+  }
+
+  private @Nullable String selectedNamespace() {
+    return allNamespaces ? null : namespace.name();
+  }
+
+  private ExitCode print(PrintWriter out, List<ObjectSelector> selectors) {
+    var lister = new ObjectLister(manifests.location());
+    var objects =
+        labels.filter(
+            lister,
+            selectors.isEmpty() ? inNamespace(lister.declared()) : lister.select(selectors));
+    var before = previous;
+    var current = new LinkedHashMap<String, ListedObject>();
+    objects.forEach(each -> current.put(each.reference(), each));
+    previous = current;
+    var changed =
+        objects.stream()
+            .filter(each -> before == null || differs(before.get(each.reference()), each))
+            .toList();
+    if (before == null || !changed.isEmpty()) {
+      out.print(format(changed, selectors));
+    }
+    boolean isTable = format == Format.text || format == Format.wide;
+    var notices = new ArrayList<String>();
+    if (before != null) {
+      before.keySet().stream()
+          .filter(each -> !current.containsKey(each))
+          .forEach(each -> notices.add(each + " was deleted"));
+    } else if (objects.isEmpty() && isTable) {
+      notices.add(nothingFound(selectors));
+    }
+    lister.warnings().stream().filter(warned::add).forEach(each -> notices.add("warning: " + each));
+    out.flush();
+
+    notices.forEach(each -> printNotice(Terminal.wrap(each)));
+
+    return ExitCode.DONE;
+  }
+
+  private List<ListedObject> inNamespace(List<ListedObject> objects) {
+    var selected = selectedNamespace();
+    return objects.stream()
+        .filter(each -> selected == null || each.name().startsWith(selected + "/"))
+        .toList();
+  }
+
+  private String nothingFound(List<ObjectSelector> selectors) {
+    var selected = selectors.isEmpty() ? selectedNamespace() : selectors.getFirst().namespace();
+    return "no %s found%s"
+        .formatted(
+            selectors.size() == 1 ? ObjectKindNames.plural(selectors.getFirst().kind()) : "objects",
+            selected == null ? "" : " in the namespace " + selected);
+  }
+
+  private static boolean differs(@Nullable ListedObject before, ListedObject now) {
+    return before == null
+        || !Objects.equals(before.manifest(), now.manifest())
+        || !stableCells(before).equals(stableCells(now));
+  }
+
+  private static Map<String, String> stableCells(ListedObject object) {
+    var cells = object.cells();
+    cells.keySet().removeAll(Set.of("LAST SEEN", "SOURCE"));
+    return cells;
+  }
+
+  private String format(List<ListedObject> objects, List<ObjectSelector> selectors) {
+    Supplier<String> tables =
+        () -> selectors.isEmpty() ? overview(objects) : tables(objects, headers);
+    Supplier<Output> output = () -> new Output(objects.stream().map(ObjectSummary::of).toList());
+    return switch (format) {
+      case text -> tables.get();
+      case wide -> Terminal.formatWide(tables);
+      case name ->
+          objects.stream().map(each -> each.reference() + "\n").collect(Collectors.joining());
+      case json -> Json.pretty(output.get());
+      case jsonpath -> {
+        // As with kubectl, the fields of a single named object need no ".items[0]".
+        var document = Json.fields(output.get());
+        if (objects.size() == 1 && selectors.size() == 1 && selectors.getFirst().name() != null) {
+          document.putAll(Json.fields(ObjectSummary.of(objects.getFirst())));
         }
+        yield jsonPath.format(document);
+      }
+      case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
+    };
+  }
+
+  /** Returns the manifest of a declared object, and otherwise the object's current state. */
+  private static String yaml(ListedObject object) {
+    var declared = object.declared();
+    if (declared != null) {
+      var manifest = declared.manifest();
+      return manifest == null ? "" : "---\n" + YamlText.of(manifest);
     }
+    var document = new LinkedHashMap<String, @Nullable Object>();
+    document.put("kind", object.kind());
+    document.put("metadata", Map.of("name", object.name()));
+    document.put("status", object.live());
+    return "---\n" + YamlText.of(document);
+  }
 
-    @Mixin private ManifestSourceOptions manifests;
+  private String overview(List<ListedObject> objects) {
+    var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS").optional("SOURCE");
+    objects.forEach(each -> table.row(each.kind(), each.name(), each.source(), each.status()));
+    return headers.formatCompact(table);
+  }
 
-    @Parameters(
-            arity = "0..*",
-            paramLabel = "KIND [NAME]",
-            description =
-                    "Kinds, optionally followed by names, or objects as KIND/NAME. Kinds: nodes"
-                            + " (no), sites, events (ev), tunnels (tun), communities (comm), services (svc), pods (po),"
-                            + " networkpolicies (netpol), serviceimports (svcim), clusters,"
-                            + " fabric (fab), enrollments (the state and keys of nodes), and all other"
-                            + " kinds of manifests. A tunnel's name is NODE:NODE.")
-    private List<String> words = List.of();
-
-    @Mixin private NamespaceOption namespace;
-
-    @Option(
-            names = {"-A", "--all-namespaces"},
-            description = "List all namespaces (default, unless the kubeconfig context sets one).")
-    private boolean allNamespaces;
-
-    @Option(
-            names = {"-o", "--output"},
-            paramLabel = "FORMAT",
-            preprocessor = JsonPathOption.ArgumentSplitter.class,
-            description =
-                    "Output format: text, wide (all columns), name, json, jsonpath=TEMPLATE, or yaml to print the"
-                            + " manifests in effect (default: ${DEFAULT-VALUE}).")
-    private Format format = Format.text;
-
-    @Mixin private JsonPathOption jsonPath;
-    @Mixin private NoHeadersOption headers;
-    @Mixin private LabelSelectorOption labels;
-    @Mixin private WatchOption watch;
-
-    /** The objects of the previous run of a watch, by reference; null before the first run. */
-    private @Nullable Map<String, ListedObject> previous;
-
-    private final Set<String> warned = new HashSet<>();
-
-    @Override
-    public Integer call() throws IOException {
-        var selectors =
-                ObjectSelector.parse(
-                        words.equals(List.of("all")) ? List.of() : words, selectedNamespace());
-        return watch.repeat(spec, out -> print(out, selectors));
+  /** Formats one table for each kind. With several kinds, each name includes its kind. */
+  static String tables(List<ListedObject> objects, NoHeadersOption headers) {
+    var tables = new LinkedHashMap<String, TextTable>();
+    boolean severalKinds = objects.stream().map(ListedObject::kind).distinct().count() > 1;
+    for (var object : objects) {
+      var cells = object.cells();
+      cells.put("NAME", severalKinds ? object.reference() : object.name());
+      if (object.kind().equals(ObjectKindNames.EVENT)) {
+        cells.remove("NAME");
+      }
+      tables
+          .computeIfAbsent(
+              object.kind(),
+              _ ->
+                  new TextTable(cells.keySet().toArray(String[]::new))
+                      .wideOnly("FABRIC ADDRESS", "ZONE", "LAST SEEN", "LABELS")
+                      .optional("SOURCE", "SINCE", "COMMUNITIES"))
+          .row(List.copyOf(cells.values()));
     }
-
-    private @Nullable String selectedNamespace() {
-        return allNamespaces ? null : namespace.name();
-    }
-
-    private ExitCode print(PrintWriter out, List<ObjectSelector> selectors) {
-        var lister = new ObjectLister(manifests.location());
-        var objects =
-                labels.filter(
-                        lister,
-                        selectors.isEmpty()
-                                ? inNamespace(lister.declared())
-                                : lister.select(selectors));
-        var before = previous;
-        var current = new LinkedHashMap<String, ListedObject>();
-        objects.forEach(each -> current.put(each.reference(), each));
-        previous = current;
-        var changed =
-                objects.stream()
-                        .filter(each ->
-                                before == null || differs(before.get(each.reference()), each))
-                        .toList();
-        if (before == null || !changed.isEmpty()) {
-            out.print(format(changed, selectors));
-        }
-        boolean isTable = format == Format.text || format == Format.wide;
-        var notices = new ArrayList<String>();
-        if (before != null) {
-            before.keySet().stream()
-                    .filter(each -> !current.containsKey(each))
-                    .forEach(each -> notices.add(each + " was deleted"));
-        } else if (objects.isEmpty() && isTable) {
-            notices.add(nothingFound(selectors));
-        }
-        lister.warnings().stream()
-                .filter(warned::add)
-                .forEach(each -> notices.add("warning: " + each));
-        out.flush();
-
-        notices.forEach(each -> printNotice(Terminal.wrap(each)));
-
-        return ExitCode.DONE;
-    }
-
-    private List<ListedObject> inNamespace(List<ListedObject> objects) {
-        var selected = selectedNamespace();
-        return objects.stream()
-                .filter(each -> selected == null || each.name().startsWith(selected + "/"))
-                .toList();
-    }
-
-    private String nothingFound(List<ObjectSelector> selectors) {
-        var selected = selectors.isEmpty() ? selectedNamespace() : selectors.getFirst().namespace();
-        return "no %s found%s"
-                .formatted(
-                        selectors.size() == 1
-                                ? ObjectKindNames.plural(selectors.getFirst().kind())
-                                : "objects",
-                        selected == null ? "" : " in the namespace " + selected);
-    }
-
-    private static boolean differs(@Nullable ListedObject before, ListedObject now) {
-        return before == null
-                || !Objects.equals(before.manifest(), now.manifest())
-                || !stableCells(before).equals(stableCells(now));
-    }
-
-    private static Map<String, String> stableCells(ListedObject object) {
-        var cells = object.cells();
-        cells.keySet().removeAll(Set.of("LAST SEEN", "SOURCE"));
-        return cells;
-    }
-
-    private String format(List<ListedObject> objects, List<ObjectSelector> selectors) {
-        Supplier<String> tables =
-                () -> selectors.isEmpty() ? overview(objects) : tables(objects, headers);
-        Supplier<Output> output =
-                () -> new Output(objects.stream().map(ObjectSummary::of).toList());
-        return switch (format) {
-            case text -> tables.get();
-            case wide -> Terminal.formatWide(tables);
-            case name ->
-                    objects.stream()
-                            .map(each -> each.reference() + "\n")
-                            .collect(Collectors.joining());
-            case json -> Json.pretty(output.get());
-            case jsonpath -> {
-                // As with kubectl, the fields of a single named object need no ".items[0]".
-                var document = Json.fields(output.get());
-                if (objects.size() == 1
-                        && selectors.size() == 1
-                        && selectors.getFirst().name() != null) {
-                    document.putAll(Json.fields(ObjectSummary.of(objects.getFirst())));
-                }
-                yield jsonPath.format(document);
-            }
-            case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
-        };
-    }
-
-    /** Returns the manifest of a declared object, and otherwise the object's current state. */
-    private static String yaml(ListedObject object) {
-        var declared = object.declared();
-        if (declared != null) {
-            var manifest = declared.manifest();
-            return manifest == null ? "" : "---\n" + YamlText.of(manifest);
-        }
-        var document = new LinkedHashMap<String, @Nullable Object>();
-        document.put("kind", object.kind());
-        document.put("metadata", Map.of("name", object.name()));
-        document.put("status", object.live());
-        return "---\n" + YamlText.of(document);
-    }
-
-    private String overview(List<ListedObject> objects) {
-        var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS").optional("SOURCE");
-        objects.forEach(each -> table.row(each.kind(), each.name(), each.source(), each.status()));
-        return headers.formatCompact(table);
-    }
-
-    /** Formats one table for each kind. With several kinds, each name includes its kind. */
-    static String tables(List<ListedObject> objects, NoHeadersOption headers) {
-        var tables = new LinkedHashMap<String, TextTable>();
-        boolean severalKinds = objects.stream().map(ListedObject::kind).distinct().count() > 1;
-        for (var object : objects) {
-            var cells = object.cells();
-            cells.put("NAME", severalKinds ? object.reference() : object.name());
-            if (object.kind().equals(ObjectKindNames.EVENT)) {
-                cells.remove("NAME");
-            }
-            tables.computeIfAbsent(
-                            object.kind(),
-                            _ ->
-                                    new TextTable(cells.keySet().toArray(String[]::new))
-                                            .wideOnly(
-                                                    "FABRIC ADDRESS", "ZONE", "LAST SEEN", "LABELS")
-                                            .optional("SOURCE", "SINCE", "COMMUNITIES"))
-                    .row(List.copyOf(cells.values()));
-        }
-        return Texts.join("\n", tables.values(), headers::formatCompact);
-    }
+    return Texts.join("\n", tables.values(), headers::formatCompact);
+  }
 }

@@ -35,196 +35,196 @@ import picocli.CommandLine.Parameters;
  * manifests declare.
  */
 @Command(
-        name = "invite",
-        description = {
-            "Create one-time invitations that let hosts join the fabric, and wait"
-                    + " for the hosts to join.",
-            "The cloud node serves the join requests, so the invitations remain valid if you stop the command."
-        },
-        footer = {
-            "Run this on the cloud node that reads the manifests:",
-            "  selvedge invite edge9",
-            "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org",
-            "To let the edges of a Kubernetes cluster join with their own service"
-                    + " account tokens:",
-            "  selvedge invite --tokens"
-        })
+    name = "invite",
+    description = {
+      "Create one-time invitations that let hosts join the fabric, and wait"
+          + " for the hosts to join.",
+      "The cloud node serves the join requests, so the invitations remain valid if you stop the"
+          + " command."
+    },
+    footer = {
+      "Run this on the cloud node that reads the manifests:",
+      "  selvedge invite edge9",
+      "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org",
+      "To let the edges of a Kubernetes cluster join with their own service" + " account tokens:",
+      "  selvedge invite --tokens"
+    })
 final class InviteCommand extends CliCommand {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    @Mixin private CloudNodeOptions node;
+  @Mixin private CloudNodeOptions node;
 
-    @Parameters(
-            arity = "0..*",
-            paramLabel = "NAME",
-            description = "Nodes to invite. They must be declared in the manifests.")
-    private List<String> names = List.of();
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "NAME",
+      description = "Nodes to invite. They must be declared in the manifests.")
+  private List<String> names = List.of();
 
-    @Option(
-            names = "--valid",
-            paramLabel = "TIME",
-            defaultValue = "1h",
-            description =
-                    "How long the invitations are valid, such as 30m, 12h or 2d (default:"
-                            + " ${DEFAULT-VALUE}).")
-    private String valid = "";
+  @Option(
+      names = "--valid",
+      paramLabel = "TIME",
+      defaultValue = "1h",
+      description =
+          "How long the invitations are valid, such as 30m, 12h or 2d (default:"
+              + " ${DEFAULT-VALUE}).")
+  private String valid = "";
 
-    @Option(
-            names = "--address",
-            paramLabel = "HOST[:PORT]",
-            description =
-                    "Address at which new nodes reach this host (default: its"
-                            + " public addresses in the manifests).")
-    private List<String> addresses = List.of();
+  @Option(
+      names = "--address",
+      paramLabel = "HOST[:PORT]",
+      description =
+          "Address at which new nodes reach this host (default: its"
+              + " public addresses in the manifests).")
+  private List<String> addresses = List.of();
 
-    @Option(
-            names = "--tokens",
-            description =
-                    "Print the command with which edge nodes join using Kubernetes"
-                            + " service account tokens. The printed command contains no"
-                            + " secret. With NAME, also allow the named revoked nodes to join"
-                            + " again.")
-    private boolean tokens;
+  @Option(
+      names = "--tokens",
+      description =
+          "Print the command with which edge nodes join using Kubernetes"
+              + " service account tokens. The printed command contains no"
+              + " secret. With NAME, also allow the named revoked nodes to join"
+              + " again.")
+  private boolean tokens;
 
-    @Mixin private DryRunOption dryRun;
+  @Mixin private DryRunOption dryRun;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        if (names.isEmpty() && !tokens) {
-            throw new CommandException(ExitCode.USAGE, "specify the nodes to invite, or --tokens");
-        }
-        var settings = node.settings();
-        var enrollment = node.enrollment();
-        if (dryRun.isSet() && !names.isEmpty()) {
-            return preview(settings, enrollment);
-        }
-        if (tokens) {
-            return printTokenJoinCommand(settings, enrollment);
-        }
-        invite(settings, enrollment);
-        printNotice("waiting for the hosts to join; Ctrl-C leaves the invitations valid");
-        boolean allJoined = true;
-        var waiting = new TreeSet<>(names);
-        while (!waiting.isEmpty()) {
-            Thread.sleep(POLL_INTERVAL);
-            for (var name : List.copyOf(waiting)) {
-                var invited = enrollment.authority().invitations().of(name).orElse(null);
-                if (invited == null || !invited.isPending(Instant.now())) {
-                    out().println(outcome(name, invited));
-                    out().flush();
-                    allJoined &= invited != null && invited.hasJoined();
-                    waiting.remove(name);
-                }
-            }
-        }
-        return (allJoined ? ExitCode.DONE : ExitCode.FAILED).code();
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (names.isEmpty() && !tokens) {
+      throw new CommandException(ExitCode.USAGE, "specify the nodes to invite, or --tokens");
     }
-
-    private int preview(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
-        var nodes = String.join(", ", names);
-        if (tokens) {
-            enrollment.requireDeclared(enrollment.effectiveIntent(), Set.copyOf(names));
-            return dryRun.report(out(), "would let %s join again with a token".formatted(nodes));
-        }
-        for (var name : names) {
-            issuer(settings, enrollment)
-                    .requireInvitable(name, DurationArgument.parse(valid), Instant.now());
-        }
-        return dryRun.report(out(), "would invite %s for %s".formatted(nodes, valid));
+    var settings = node.settings();
+    var enrollment = node.enrollment();
+    if (dryRun.isSet() && !names.isEmpty()) {
+      return preview(settings, enrollment);
     }
-
-    private int printTokenJoinCommand(NodeSettings settings, NodeEnrollment enrollment)
-            throws IOException {
-
-        var tokenSettings =
-                ServiceAccountJoinSettings.of(
-                        settings, AuthoritySettings.of(settings).directories());
-        if (tokenSettings == null) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "token enrollment is disabled on this node; set"
-                            + " selvedge.node.authority.tokens.accepted = on and restart the"
-                            + " node");
-        }
-        var issuer = issuer(settings, enrollment);
-        for (var name : names) {
-            issuer.readmit(name, Instant.now());
-            out().printf(
-                            "%s can join again with a token issued from now on;"
-                                    + " first remove the directory with the revoked keys from"
-                                    + " its host%n",
-                            name);
-        }
-        var endpoint = issuer.endpoint();
-        out().printf(
-                        "run this on each edge, with a token of service account %s"
-                                + " for audience %s:%n%n  selvedge join %s --token-file"
-                                + " FILE%n",
-                        tokenSettings.serviceAccount(),
-                        ServiceAccountJoinSettings.audience(endpoint.fabric()),
-                        endpoint.text());
-        return ExitCode.DONE.code();
+    if (tokens) {
+      return printTokenJoinCommand(settings, enrollment);
     }
-
-    private InvitationIssuer issuer(NodeSettings settings, NodeEnrollment enrollment)
-            throws IOException {
-        return new InvitationIssuer(
-                enrollment,
-                joinAddresses(settings, enrollment),
-                NodeIdentity.load(settings.enrollment()).grant().ikeKey());
+    invite(settings, enrollment);
+    printNotice("waiting for the hosts to join; Ctrl-C leaves the invitations valid");
+    boolean allJoined = true;
+    var waiting = new TreeSet<>(names);
+    while (!waiting.isEmpty()) {
+      Thread.sleep(POLL_INTERVAL);
+      for (var name : List.copyOf(waiting)) {
+        var invited = enrollment.authority().invitations().of(name).orElse(null);
+        if (invited == null || !invited.isPending(Instant.now())) {
+          out().println(outcome(name, invited));
+          out().flush();
+          allJoined &= invited != null && invited.hasJoined();
+          waiting.remove(name);
+        }
+      }
     }
+    return (allJoined ? ExitCode.DONE : ExitCode.FAILED).code();
+  }
 
-    private void invite(NodeSettings settings, NodeEnrollment enrollment)
-            throws IOException, InterruptedException {
-        var issuer = issuer(settings, enrollment);
-        var time = DurationArgument.parse(valid);
-        var invitations = new ArrayList<Invitation>();
-        for (var name : names) {
-            issuer.requireInvitable(name, time, Instant.now());
-        }
-        for (var name : names) {
-            invitations.add(issuer.invite(name, time, Instant.now()));
-        }
-        // Wait before printing the invitations, so that no host connects too early.
-        CloudNodeOptions.awaitJoinPort(enrollment, err());
-        for (var invitation : invitations) {
-            out().printf(
-                            "the invitation for %s is valid until %s; run this on"
-                                    + " its host as root:%n%n  selvedge join %s%n%n",
-                            invitation.node(),
-                            Terminal.time(invitation.expiresAt()),
-                            invitation.token());
-        }
-        out().flush();
+  private int preview(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
+    var nodes = String.join(", ", names);
+    if (tokens) {
+      enrollment.requireDeclared(enrollment.effectiveIntent(), Set.copyOf(names));
+      return dryRun.report(out(), "would let %s join again with a token".formatted(nodes));
     }
+    for (var name : names) {
+      issuer(settings, enrollment)
+          .requireInvitable(name, DurationArgument.parse(valid), Instant.now());
+    }
+    return dryRun.report(out(), "would invite %s for %s".formatted(nodes, valid));
+  }
 
-    private List<String> joinAddresses(NodeSettings settings, NodeEnrollment enrollment)
-            throws IOException {
-        var self = settings.name();
-        int port = NodeSettings.port(settings.all(), "authority.tokens.port");
-        var hosts =
-                addresses.isEmpty()
-                        ? InvitationIssuer.hosts(self, enrollment.effectiveIntent())
-                        : addresses;
-        if (hosts.isEmpty()) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    ("node %s has no public address in the manifests; use --address"
-                                    + " to specify where new nodes can reach it")
-                            .formatted(self));
-        }
-        return hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList();
-    }
+  private int printTokenJoinCommand(NodeSettings settings, NodeEnrollment enrollment)
+      throws IOException {
 
-    private static String outcome(String name, @Nullable InvitationState invited) {
-        if (invited == null || invited.usedBy() == null) {
-            return "%s did not join: its invitation expired or was revoked".formatted(name);
-        }
-        return invited.hasJoined()
-                ? "%s joined with key %.8s".formatted(name, invited.usedBy())
-                : ("%s sent a join request with key %.8s but never confirmed the"
-                                + " response. If its host has no enrollment directory, run 'selvedge"
-                                + " revoke %s' and invite it again")
-                        .formatted(name, invited.usedBy(), name);
+    var tokenSettings =
+        ServiceAccountJoinSettings.of(settings, AuthoritySettings.of(settings).directories());
+    if (tokenSettings == null) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "token enrollment is disabled on this node; set"
+              + " selvedge.node.authority.tokens.accepted = on and restart the"
+              + " node");
     }
+    var issuer = issuer(settings, enrollment);
+    for (var name : names) {
+      issuer.readmit(name, Instant.now());
+      out()
+          .printf(
+              "%s can join again with a token issued from now on;"
+                  + " first remove the directory with the revoked keys from"
+                  + " its host%n",
+              name);
+    }
+    var endpoint = issuer.endpoint();
+    out()
+        .printf(
+            "run this on each edge, with a token of service account %s"
+                + " for audience %s:%n%n  selvedge join %s --token-file"
+                + " FILE%n",
+            tokenSettings.serviceAccount(),
+            ServiceAccountJoinSettings.audience(endpoint.fabric()),
+            endpoint.text());
+    return ExitCode.DONE.code();
+  }
+
+  private InvitationIssuer issuer(NodeSettings settings, NodeEnrollment enrollment)
+      throws IOException {
+    return new InvitationIssuer(
+        enrollment,
+        joinAddresses(settings, enrollment),
+        NodeIdentity.load(settings.enrollment()).grant().ikeKey());
+  }
+
+  private void invite(NodeSettings settings, NodeEnrollment enrollment)
+      throws IOException, InterruptedException {
+    var issuer = issuer(settings, enrollment);
+    var time = DurationArgument.parse(valid);
+    var invitations = new ArrayList<Invitation>();
+    for (var name : names) {
+      issuer.requireInvitable(name, time, Instant.now());
+    }
+    for (var name : names) {
+      invitations.add(issuer.invite(name, time, Instant.now()));
+    }
+    // Wait before printing the invitations, so that no host connects too early.
+    CloudNodeOptions.awaitJoinPort(enrollment, err());
+    for (var invitation : invitations) {
+      out()
+          .printf(
+              "the invitation for %s is valid until %s; run this on"
+                  + " its host as root:%n%n  selvedge join %s%n%n",
+              invitation.node(), Terminal.time(invitation.expiresAt()), invitation.token());
+    }
+    out().flush();
+  }
+
+  private List<String> joinAddresses(NodeSettings settings, NodeEnrollment enrollment)
+      throws IOException {
+    var self = settings.name();
+    int port = NodeSettings.port(settings.all(), "authority.tokens.port");
+    var hosts =
+        addresses.isEmpty()
+            ? InvitationIssuer.hosts(self, enrollment.effectiveIntent())
+            : addresses;
+    if (hosts.isEmpty()) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          ("node %s has no public address in the manifests; use --address"
+                  + " to specify where new nodes can reach it")
+              .formatted(self));
+    }
+    return hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList();
+  }
+
+  private static String outcome(String name, @Nullable InvitationState invited) {
+    if (invited == null || invited.usedBy() == null) {
+      return "%s did not join: its invitation expired or was revoked".formatted(name);
+    }
+    return invited.hasJoined()
+        ? "%s joined with key %.8s".formatted(name, invited.usedBy())
+        : ("%s sent a join request with key %.8s but never confirmed the"
+                + " response. If its host has no enrollment directory, run 'selvedge"
+                + " revoke %s' and invite it again")
+            .formatted(name, invited.usedBy(), name);
+  }
 }

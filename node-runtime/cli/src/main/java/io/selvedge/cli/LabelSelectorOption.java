@@ -12,36 +12,35 @@ import picocli.CommandLine.Option;
 
 /** A picocli mixin with the {@code --selector} option of {@code get} and {@code describe}. */
 final class LabelSelectorOption {
-    @Option(
-            names = {"-l", "--selector"},
-            paramLabel = "SELECTOR",
-            description =
-                    "Show only the objects with these labels, such as 'tier=shop,!test'. An object without a manifest, such as a tunnel, matches if one of its nodes does.")
-    private String selector = "";
+  @Option(
+      names = {"-l", "--selector"},
+      paramLabel = "SELECTOR",
+      description =
+          "Show only the objects with these labels, such as 'tier=shop,!test'. An object without a"
+              + " manifest, such as a tunnel, matches if one of its nodes does.")
+  private String selector = "";
 
-    /** Returns the objects that match the selector. */
-    List<ListedObject> filter(ObjectLister lister, List<ListedObject> objects) {
-        if (selector.isEmpty()) {
-            return objects;
-        }
-        LabelSelector parsed;
-        try {
-            parsed = LabelSelector.parse(selector);
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandException(ExitCode.USAGE, invalid);
-        }
-        var labels =
-                lister.declared().stream()
-                        .collect(
-                                Collectors.toMap(
-                                        ListedObject::reference,
-                                        each -> each.metadata().labels(),
-                                        (one, _) -> one));
-        return objects.stream()
-                .filter(object ->
-                        object.labelSources()
-                                .anyMatch(each ->
-                                        parsed.matches(labels.getOrDefault(each, Map.of()))))
-                .toList();
+  /** Returns the objects that match the selector. */
+  List<ListedObject> filter(ObjectLister lister, List<ListedObject> objects) {
+    if (selector.isEmpty()) {
+      return objects;
     }
+    LabelSelector parsed;
+    try {
+      parsed = LabelSelector.parse(selector);
+    } catch (IllegalArgumentException invalid) {
+      throw new CommandException(ExitCode.USAGE, invalid);
+    }
+    var labels =
+        lister.declared().stream()
+            .collect(
+                Collectors.toMap(
+                    ListedObject::reference, each -> each.metadata().labels(), (one, _) -> one));
+    return objects.stream()
+        .filter(object ->
+            object
+                .labelSources()
+                .anyMatch(each -> parsed.matches(labels.getOrDefault(each, Map.of()))))
+        .toList();
+  }
 }

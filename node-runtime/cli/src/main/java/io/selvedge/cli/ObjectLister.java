@@ -41,234 +41,216 @@ import java.util.stream.Collectors;
  * reports. An instance sends each query at most once. Not thread-safe.
  */
 final class ObjectLister {
-    private static final String STATUS_QUERY = "GET /v1/status";
+  private static final String STATUS_QUERY = "GET /v1/status";
 
-    private static final Set<String> LIVE_KINDS =
-            Set.of(ObjectKindNames.TUNNEL, ObjectKindNames.SITE, ObjectKindNames.EVENT);
+  private static final Set<String> LIVE_KINDS =
+      Set.of(ObjectKindNames.TUNNEL, ObjectKindNames.SITE, ObjectKindNames.EVENT);
 
-    private final LocalAuthorityPaths location;
-    private final Map<String, CompletableFuture<?>> answers = new HashMap<>();
-    private final Set<String> warnings = new LinkedHashSet<>();
+  private final LocalAuthorityPaths location;
+  private final Map<String, CompletableFuture<?>> answers = new HashMap<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
 
-    ObjectLister(LocalAuthorityPaths location) {
-        this.location = location;
+  ObjectLister(LocalAuthorityPaths location) {
+    this.location = location;
+  }
+
+  /** Returns the reasons why the results so far may be incomplete. */
+  Set<String> warnings() {
+    return warnings;
+  }
+
+  /** Returns all declared objects, without their current state. */
+  List<ListedObject> declared() {
+    warnAboutRejectedObjects();
+    return ManifestObjectStatus.of(location).stream()
+        .map(each -> new ListedObject(each.kind(), each.name(), each, null))
+        .toList();
+  }
+
+  /**
+   * Returns the selected objects in the order of the selectors.
+   *
+   * @throws CommandException if a selector has a name that matches no object
+   */
+  List<ListedObject> select(List<ObjectSelector> selectors) {
+    // Read the manifests while the node prepares its responses.
+    var states = new HashMap<String, CompletableFuture<Map<String, Record>>>();
+    selectors.forEach(each -> states.computeIfAbsent(each.kind(), this::liveStates));
+    var declared =
+        selectors.stream().allMatch(each -> LIVE_KINDS.contains(each.kind()))
+            ? List.<ListedObject>of()
+            : declared();
+    var selected = new LinkedHashMap<String, ListedObject>();
+    for (var selector : selectors) {
+      var all =
+          ofKind(selector.kind(), declared, Objects.requireNonNull(states.get(selector.kind())));
+      var found = all.stream().filter(each -> selector.matches(each.kind(), each.name())).toList();
+      if (found.isEmpty() && selector.name() != null) {
+        throw selector.notFound(all.stream().map(ListedObject::name).toList());
+      }
+      found.forEach(each -> selected.put(each.reference(), each));
+      found.forEach(each -> revocation(each).ifPresent(warnings::add));
     }
+    return List.copyOf(selected.values());
+  }
 
-    /** Returns the reasons why the results so far may be incomplete. */
-    Set<String> warnings() {
-        return warnings;
+  /** Explains why a declared Node has no state, if its keys were revoked. */
+  Optional<String> revocation(ListedObject object) {
+    try {
+      return object.kind().equals("Node")
+              && object.live() == null
+              && new RegistrationStore(location.directories().registrations())
+                  .of(object.name())
+                  .isRevoked()
+          ? Optional.of(
+              "the keys of %s were revoked; run 'selvedge invite %1$s' to let a replacement host join"
+                  .formatted(object.name()))
+          : Optional.empty();
+    } catch (IOException unreadable) {
+      return Optional.ofNullable(unreadable.getMessage());
     }
+  }
 
-    /** Returns all declared objects, without their current state. */
-    List<ListedObject> declared() {
-        warnAboutRejectedObjects();
-        return ManifestObjectStatus.of(location).stream()
-                .map(each -> new ListedObject(each.kind(), each.name(), each, null))
-                .toList();
-    }
+  /** Returns all tunnels, or none if the node does not respond. */
+  List<ListedObject> tunnels() {
+    var live = awaitOrWarn(liveStates(ObjectKindNames.TUNNEL)).orElse(Map.of());
+    return merge(ObjectKindNames.TUNNEL, List.of(), live);
+  }
 
-    /**
-     * Returns the selected objects in the order of the selectors.
-     *
-     * @throws CommandException if a selector has a name that matches no object
-     */
-    List<ListedObject> select(List<ObjectSelector> selectors) {
-        // Read the manifests while the node prepares its responses.
-        var states = new HashMap<String, CompletableFuture<Map<String, Record>>>();
-        selectors.forEach(each -> states.computeIfAbsent(each.kind(), this::liveStates));
-        var declared =
-                selectors.stream().allMatch(each -> LIVE_KINDS.contains(each.kind()))
-                        ? List.<ListedObject>of()
-                        : declared();
-        var selected = new LinkedHashMap<String, ListedObject>();
-        for (var selector : selectors) {
-            var all =
-                    ofKind(
-                            selector.kind(),
-                            declared,
-                            Objects.requireNonNull(states.get(selector.kind())));
-            var found =
-                    all.stream()
-                            .filter(each -> selector.matches(each.kind(), each.name()))
-                            .toList();
-            if (found.isEmpty() && selector.name() != null) {
-                throw selector.notFound(all.stream().map(ListedObject::name).toList());
-            }
-            found.forEach(each -> selected.put(each.reference(), each));
-            found.forEach(each -> revocation(each).ifPresent(warnings::add));
-        }
-        return List.copyOf(selected.values());
-    }
+  /** Returns the authority's problems with the desired state. */
+  List<Problem> rejections() {
+    return queryOrWarn(STATUS_QUERY, StatusReply.class)
+        .map(StatusReply::problems)
+        .orElse(List.of());
+  }
 
-    /** Explains why a declared Node has no state, if its keys were revoked. */
-    Optional<String> revocation(ListedObject object) {
-        try {
-            return object.kind().equals("Node")
-                            && object.live() == null
-                            && new RegistrationStore(location.directories().registrations())
-                                    .of(object.name())
-                                    .isRevoked()
-                    ? Optional.of(
-                            "the keys of %s were revoked; run 'selvedge invite %1$s' to let a replacement host join"
-                                    .formatted(object.name()))
-                    : Optional.empty();
-        } catch (IOException unreadable) {
-            return Optional.ofNullable(unreadable.getMessage());
-        }
-    }
+  private static List<ListedObject> merge(
+      String kind, List<ListedObject> declared, Map<String, Record> live) {
+    var objects = new TreeMap<String, ListedObject>();
+    declared.stream()
+        .filter(each -> each.kind().equals(kind))
+        .forEach(each -> objects.put(each.name(), each));
+    live.forEach((name, state) ->
+        objects.compute(
+            name,
+            (_, known) ->
+                new ListedObject(kind, name, known == null ? null : known.declared(), state)));
+    return List.copyOf(objects.values());
+  }
 
-    /** Returns all tunnels, or none if the node does not respond. */
-    List<ListedObject> tunnels() {
-        var live = awaitOrWarn(liveStates(ObjectKindNames.TUNNEL)).orElse(Map.of());
-        return merge(ObjectKindNames.TUNNEL, List.of(), live);
-    }
+  private List<ListedObject> ofKind(
+      String kind, List<ListedObject> declared, CompletableFuture<Map<String, Record>> live) {
+    return switch (kind) {
+      case ObjectKindNames.ENROLLMENT -> enrollments();
+      default ->
+          merge(
+              kind,
+              declared,
+              LIVE_KINDS.contains(kind) ? await(live) : awaitOrWarn(live).orElse(Map.of()));
+    };
+  }
 
-    /** Returns the authority's problems with the desired state. */
-    List<Problem> rejections() {
-        return queryOrWarn(STATUS_QUERY, StatusReply.class)
-                .map(StatusReply::problems)
-                .orElse(List.of());
+  private List<ListedObject> enrollments() {
+    try {
+      var records = CloudNodeOptions.runningAuthority(location.node()).storedRecords();
+      return NodeInventory.read(CloudNodeOptions.enrollment(location), records, Instant.now())
+          .nodes()
+          .stream()
+          .map(ListedObject::of)
+          .toList();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
+  }
 
-    private static List<ListedObject> merge(
-            String kind, List<ListedObject> declared, Map<String, Record> live) {
-        var objects = new TreeMap<String, ListedObject>();
-        declared.stream()
-                .filter(each -> each.kind().equals(kind))
-                .forEach(each -> objects.put(each.name(), each));
-        live.forEach((name, state) ->
-                objects.compute(
-                        name,
-                        (_, known) ->
-                                new ListedObject(
-                                        kind,
-                                        name,
-                                        known == null ? null : known.declared(),
-                                        state)));
-        return List.copyOf(objects.values());
-    }
+  /** Starts the query for the current states of the objects of a kind, by name. */
+  private CompletableFuture<Map<String, Record>> liveStates(String kind) {
+    return switch (kind) {
+      case "Node" -> fromStatus(StatusReply::nodes, StatusReply.Node::name);
+      case ObjectKindNames.TUNNEL ->
+          fromStatus(StatusReply::tunnels, each -> each.low() + ":" + each.high());
+      case ObjectKindNames.SITE -> fromStatus(SiteStatus::of, SiteStatus::name);
+      case ObjectKindNames.EVENT ->
+          start("GET /v1/history?notes=false&limit=100", HistoryReply.class)
+              .thenApply(reply ->
+                  byName(
+                      reply.entries(),
+                      each ->
+                          "%d.%s.%d"
+                              .formatted(
+                                  each.happened().toEpochMilli(), each.name(), each.sequence())));
+      case "Community" -> fromStatus(StatusReply::communities, FabricStatus.Community::name);
+      case "Service" -> fromStatus(StatusReply::services, FabricStatus.Service::name);
+      case "Cluster" -> fromStatus(StatusReply::clusters, RemoteClusterReport::name);
+      case "Pod" ->
+          start("GET /v1/pods", PodsReply.class)
+              .thenApply(reply -> byName(reply.pods(), PodsReply.Pod::name));
+      case ObjectKindNames.SERVICE_IMPORT ->
+          start("GET /v1/serviceimports", ServiceImportsReply.class)
+              .thenApply(
+                  reply -> byName(reply.serviceimports(), ServiceImportsReply.ServiceImport::name));
+      default -> CompletableFuture.completedFuture(Map.of());
+    };
+  }
 
-    private List<ListedObject> ofKind(
-            String kind, List<ListedObject> declared, CompletableFuture<Map<String, Record>> live) {
-        return switch (kind) {
-            case ObjectKindNames.ENROLLMENT -> enrollments();
-            default ->
-                    merge(
-                            kind,
-                            declared,
-                            LIVE_KINDS.contains(kind)
-                                    ? await(live)
-                                    : awaitOrWarn(live).orElse(Map.of()));
-        };
-    }
+  private <T extends Record> CompletableFuture<Map<String, Record>> fromStatus(
+      Function<StatusReply, List<T>> states, Function<T, String> name) {
+    return start(STATUS_QUERY, StatusReply.class)
+        .thenApply(reply -> byName(states.apply(reply), name));
+  }
 
-    private List<ListedObject> enrollments() {
-        try {
-            var records = CloudNodeOptions.runningAuthority(location.node()).storedRecords();
-            return NodeInventory.read(CloudNodeOptions.enrollment(location), records, Instant.now())
-                    .nodes()
-                    .stream()
-                    .map(ListedObject::of)
-                    .toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
+  private static <T extends Record> Map<String, Record> byName(
+      List<T> states, Function<T, String> name) {
+    return states.stream().collect(Collectors.toMap(name, each -> each, (_, last) -> last));
+  }
 
-    /** Starts the query for the current states of the objects of a kind, by name. */
-    private CompletableFuture<Map<String, Record>> liveStates(String kind) {
-        return switch (kind) {
-            case "Node" -> fromStatus(StatusReply::nodes, StatusReply.Node::name);
-            case ObjectKindNames.TUNNEL ->
-                    fromStatus(StatusReply::tunnels, each -> each.low() + ":" + each.high());
-            case ObjectKindNames.SITE -> fromStatus(SiteStatus::of, SiteStatus::name);
-            case ObjectKindNames.EVENT ->
-                    start("GET /v1/history?notes=false&limit=100", HistoryReply.class)
-                            .thenApply(reply ->
-                                    byName(
-                                            reply.entries(),
-                                            each ->
-                                                    "%d.%s.%d"
-                                                            .formatted(
-                                                                    each.happened().toEpochMilli(),
-                                                                    each.name(),
-                                                                    each.sequence())));
-            case "Community" -> fromStatus(StatusReply::communities, FabricStatus.Community::name);
-            case "Service" -> fromStatus(StatusReply::services, FabricStatus.Service::name);
-            case "Cluster" -> fromStatus(StatusReply::clusters, RemoteClusterReport::name);
-            case "Pod" ->
-                    start("GET /v1/pods", PodsReply.class)
-                            .thenApply(reply -> byName(reply.pods(), PodsReply.Pod::name));
-            case ObjectKindNames.SERVICE_IMPORT ->
-                    start("GET /v1/serviceimports", ServiceImportsReply.class)
-                            .thenApply(reply ->
-                                    byName(
-                                            reply.serviceimports(),
-                                            ServiceImportsReply.ServiceImport::name));
-            default -> CompletableFuture.completedFuture(Map.of());
-        };
+  /** Adds the authority's errors, because no version of a rejected Kubernetes object is stored. */
+  private void warnAboutRejectedObjects() {
+    if (readsKubernetes()) {
+      rejections().forEach(each -> warnings.add(each.toString()));
     }
+  }
 
-    private <T extends Record> CompletableFuture<Map<String, Record>> fromStatus(
-            Function<StatusReply, List<T>> states, Function<T, String> name) {
-        return start(STATUS_QUERY, StatusReply.class)
-                .thenApply(reply -> byName(states.apply(reply), name));
-    }
+  /** Returns the reply to a request line, or adds a warning and returns empty. */
+  <R> Optional<R> queryOrWarn(String line, Class<R> type) {
+    return awaitOrWarn(start(line, type));
+  }
 
-    private static <T extends Record> Map<String, Record> byName(
-            List<T> states, Function<T, String> name) {
-        return states.stream().collect(Collectors.toMap(name, each -> each, (_, last) -> last));
+  private <R> Optional<R> awaitOrWarn(CompletableFuture<R> reply) {
+    try {
+      return Optional.of(await(reply));
+    } catch (CommandException failed) {
+      if (failed.code() != ExitCode.NOT_FOUND) {
+        warnings.add("the current state is not shown: " + failed.getMessage());
+      }
+      return Optional.empty();
     }
+  }
 
-    /**
-     * Adds the authority's errors, because no version of a rejected Kubernetes object is stored.
-     */
-    private void warnAboutRejectedObjects() {
-        if (readsKubernetes()) {
-            rejections().forEach(each -> warnings.add(each.toString()));
-        }
+  private static <R> R await(CompletableFuture<R> reply) {
+    try {
+      return reply.join();
+    } catch (CompletionException failed) {
+      var failure = CommandFailure.of(Objects.requireNonNull(failed.getCause()));
+      throw new CommandException(failure.code(), failure.message(), failed);
     }
+  }
 
-    /** Returns the reply to a request line, or adds a warning and returns empty. */
-    <R> Optional<R> queryOrWarn(String line, Class<R> type) {
-        return awaitOrWarn(start(line, type));
-    }
+  private <R> CompletableFuture<R> start(String line, Class<R> type) {
+    return answers
+        .computeIfAbsent(line, _ -> CompletableFuture.supplyAsync(() -> request(line, type)))
+        .thenApply(type::cast);
+  }
 
-    private <R> Optional<R> awaitOrWarn(CompletableFuture<R> reply) {
-        try {
-            return Optional.of(await(reply));
-        } catch (CommandException failed) {
-            if (failed.code() != ExitCode.NOT_FOUND) {
-                warnings.add("the current state is not shown: " + failed.getMessage());
-            }
-            return Optional.empty();
-        }
+  private <R> R request(String line, Class<R> type) {
+    try {
+      return Json.fromTree(NodeSocketClient.line(location.socket(), line), type);
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
+  }
 
-    private static <R> R await(CompletableFuture<R> reply) {
-        try {
-            return reply.join();
-        } catch (CompletionException failed) {
-            var failure = CommandFailure.of(Objects.requireNonNull(failed.getCause()));
-            throw new CommandException(failure.code(), failure.message(), failed);
-        }
-    }
-
-    private <R> CompletableFuture<R> start(String line, Class<R> type) {
-        return answers.computeIfAbsent(
-                        line, _ -> CompletableFuture.supplyAsync(() -> request(line, type)))
-                .thenApply(type::cast);
-    }
-
-    private <R> R request(String line, Class<R> type) {
-        try {
-            return Json.fromTree(NodeSocketClient.line(location.socket(), line), type);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-    }
-
-    boolean readsKubernetes() {
-        return location.directories().cluster() != null;
-    }
+  boolean readsKubernetes() {
+    return location.directories().cluster() != null;
+  }
 }

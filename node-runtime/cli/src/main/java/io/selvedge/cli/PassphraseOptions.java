@@ -15,41 +15,40 @@ import picocli.CommandLine.Option;
  * passphrase that encrypts them.
  */
 final class PassphraseOptions {
-    @Option(
-            names = "--with-key",
-            description =
-                    "Include the authority's private key and the CA for node"
-                            + " certificates, encrypted with a passphrase.")
-    private boolean withKey;
+  @Option(
+      names = "--with-key",
+      description =
+          "Include the authority's private key and the CA for node"
+              + " certificates, encrypted with a passphrase.")
+  private boolean withKey;
 
-    @Option(
-            names = "--passphrase-file",
-            paramLabel = "FILE",
-            description = "Read the passphrase from this file instead of prompting for it.")
-    private @Nullable Path file;
+  @Option(
+      names = "--passphrase-file",
+      paramLabel = "FILE",
+      description = "Read the passphrase from this file instead of prompting for it.")
+  private @Nullable Path file;
 
-    /**
-     * Returns the passphrase from the file or the terminal, or null if {@code --with-key} was not
-     * given.
-     */
-    char @Nullable [] passphrase() throws IOException {
-        if (!withKey) {
-            return null;
-        }
-        var given = file == null ? prompt() : SecretFile.text(file).toCharArray();
-        if (given.length == 0) {
-            throw new IOException("the passphrase is empty; enter a strong passphrase");
-        }
-        return given;
+  /**
+   * Returns the passphrase from the file or the terminal, or null if {@code --with-key} was not
+   * given.
+   */
+  char @Nullable [] passphrase() throws IOException {
+    if (!withKey) {
+      return null;
     }
-
-    private static char[] prompt() throws IOException {
-        return Optional.ofNullable(System.console())
-                .filter(Console::isTerminal)
-                .map(console -> console.readPassword("Passphrase: "))
-                .orElseThrow(() ->
-                        new IOException(
-                                "cannot prompt for a passphrase without a terminal;"
-                                        + " use --passphrase-file"));
+    var given = file == null ? prompt() : SecretFile.text(file).toCharArray();
+    if (given.length == 0) {
+      throw new IOException("the passphrase is empty; enter a strong passphrase");
     }
+    return given;
+  }
+
+  private static char[] prompt() throws IOException {
+    return Optional.ofNullable(System.console())
+        .filter(Console::isTerminal)
+        .map(console -> console.readPassword("Passphrase: "))
+        .orElseThrow(() ->
+            new IOException(
+                "cannot prompt for a passphrase without a terminal;" + " use --passphrase-file"));
+  }
 }

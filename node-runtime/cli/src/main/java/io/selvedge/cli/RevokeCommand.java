@@ -36,234 +36,217 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge revoke}, which permanently revokes the keys of a node. */
 @Command(
-        name = "revoke",
-        description = {
-            "Permanently revoke the keys of a node across the whole fabric.",
-            "Other nodes close their tunnels to the revoked node and reject its records as soon"
-                    + " as they receive the revocation. Its name and addresses stay reserved for"
-                    + " a replacement host."
-        },
-        footer = {
-            "Run this on the cloud node that reads the manifests, with a node name"
-                    + " or a key prefix:",
-            "  selvedge revoke edge9",
-            "  selvedge revoke 3f0a91c2 --yes",
-            "To sign a revocation now, and use it later on any node without the cloud:",
-            "  selvedge revoke edge9 --prepare edge9.revocation",
-            "  selvedge revoke --from edge9.revocation"
-        })
+    name = "revoke",
+    description = {
+      "Permanently revoke the keys of a node across the whole fabric.",
+      "Other nodes close their tunnels to the revoked node and reject its records as soon"
+          + " as they receive the revocation. Its name and addresses stay reserved for"
+          + " a replacement host."
+    },
+    footer = {
+      "Run this on the cloud node that reads the manifests, with a node name" + " or a key prefix:",
+      "  selvedge revoke edge9",
+      "  selvedge revoke 3f0a91c2 --yes",
+      "To sign a revocation now, and use it later on any node without the cloud:",
+      "  selvedge revoke edge9 --prepare edge9.revocation",
+      "  selvedge revoke --from edge9.revocation"
+    })
 final class RevokeCommand extends CliCommand {
-    @Mixin private CloudNodeOptions node;
+  @Mixin private CloudNodeOptions node;
 
-    @Mixin private ConfirmationPrompt prompt;
+  @Mixin private ConfirmationPrompt prompt;
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "NODE|KEY",
-            description =
-                    "Node name, or at least the first eight hex digits of a key as"
-                            + " shown by 'selvedge get enrollments'.")
-    private String nameOrKey = "";
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NODE|KEY",
+      description =
+          "Node name, or at least the first eight hex digits of a key as"
+              + " shown by 'selvedge get enrollments'.")
+  private String nameOrKey = "";
 
-    @Option(
-            names = "--prepare",
-            paramLabel = "FILE",
-            description =
-                    "Write a signed revocation of the node's current keys to a new file, and revoke nothing yet.")
-    private @Nullable Path prepare;
+  @Option(
+      names = "--prepare",
+      paramLabel = "FILE",
+      description =
+          "Write a signed revocation of the node's current keys to a new file, and revoke nothing"
+              + " yet.")
+  private @Nullable Path prepare;
 
-    @Option(names = "--from", paramLabel = "FILE", description = LocalRevokeCommand.FROM_HELP)
-    private @Nullable Path from;
+  @Option(names = "--from", paramLabel = "FILE", description = LocalRevokeCommand.FROM_HELP)
+  private @Nullable Path from;
 
-    @Mixin private DryRunOption dryRun;
+  @Mixin private DryRunOption dryRun;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        requireOneTarget();
-        if (from != null) {
-            return LocalRevokeCommand.apply(from, node.socket(), prompt, dryRun, out());
-        }
-        var enrollment = node.enrollment();
-        var records = node.runningAuthority().storedRecords();
-        var target = findNode(enrollment, records);
-        var name = target.name();
-        if (name.equals(node.settings().name())) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    ("cannot revoke %s: it is this host, which runs the authority."
-                                    + " First restore a backup of the authority on a replacement host"
-                                    + " (see docs/how-to/back-up-and-restore.md), then run this command there")
-                            .formatted(name));
-        }
-        if (prepare != null) {
-            return prepare(prepare, enrollment, records, name);
-        }
-        if (dryRun.isSet()) {
-            return dryRun.report(
-                    out(), "would permanently revoke the keys and invitations of " + name);
-        }
-        prompt.confirm("permanently revoke the keys of " + name);
-        var key =
-                enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
-        if (key == null) {
-            return done(
-                    "%s has no valid keys to revoke; any pending invitation was canceled"
-                            .formatted(name),
-                    "to let a host join under this name, run: selvedge invite " + name);
-        }
-        return done(
-                ("revoked key %.8s of %s; each node disconnects from %s when it"
-                                + " receives the revocation")
-                        .formatted(key, name, name),
-                nextSteps(target));
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    requireOneTarget();
+    if (from != null) {
+      return LocalRevokeCommand.apply(from, node.socket(), prompt, dryRun, out());
+    }
+    var enrollment = node.enrollment();
+    var records = node.runningAuthority().storedRecords();
+    var target = findNode(enrollment, records);
+    var name = target.name();
+    if (name.equals(node.settings().name())) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          ("cannot revoke %s: it is this host, which runs the authority."
+                  + " First restore a backup of the authority on a replacement host"
+                  + " (see docs/how-to/back-up-and-restore.md), then run this command there")
+              .formatted(name));
+    }
+    if (prepare != null) {
+      return prepare(prepare, enrollment, records, name);
+    }
+    if (dryRun.isSet()) {
+      return dryRun.report(out(), "would permanently revoke the keys and invitations of " + name);
+    }
+    prompt.confirm("permanently revoke the keys of " + name);
+    var key = enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
+    if (key == null) {
+      return done(
+          "%s has no valid keys to revoke; any pending invitation was canceled".formatted(name),
+          "to let a host join under this name, run: selvedge invite " + name);
+    }
+    return done(
+        ("revoked key %.8s of %s; each node disconnects from %s when it"
+                + " receives the revocation")
+            .formatted(key, name, name),
+        nextSteps(target));
+  }
+
+  /** Asks for confirmation on the workstation, before the command is forwarded to a pod. */
+  void confirmIn(String cluster) {
+    requireOneTarget();
+    if (prepare == null) {
+      prompt.confirm(
+          "permanently revoke the keys of %s in %s"
+              .formatted(from == null ? nameOrKey : "the node in " + from, cluster));
+    }
+  }
+
+  private void requireOneTarget() {
+    if (from == null ? nameOrKey.isEmpty() : !nameOrKey.isEmpty() || prepare != null) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "specify either NODE|KEY, optionally with --prepare FILE, or only --from FILE");
+    }
+  }
+
+  private int prepare(Path file, NodeEnrollment enrollment, List<SignedRecord> records, String name)
+      throws IOException {
+    var keys = new RegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
+    var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
+    if (revocation == null) {
+      throw new CommandException(
+          ExitCode.NOT_FOUND,
+          "%s has no valid keys; let it join, and then prepare its revocation".formatted(name));
     }
 
-    /** Asks for confirmation on the workstation, before the command is forwarded to a pod. */
-    void confirmIn(String cluster) {
-        requireOneTarget();
-        if (prepare == null) {
-            prompt.confirm(
-                    "permanently revoke the keys of %s in %s"
-                            .formatted(from == null ? nameOrKey : "the node in " + from, cluster));
-        }
+    if (dryRun.isSet()) {
+      return dryRun.report(out(), "would write a revocation of %s to %s".formatted(name, file));
     }
+    int code =
+        AtomicPrivateFileWriter.create(
+            file,
+            content -> {
+              content.write(LocalRevokeCommand.content(revocation));
+              return ExitCode.DONE.code();
+            });
+    CommandResultPrinter.print(
+        out(),
+        "prepared a revocation of %s in %s; the node is not revoked yet".formatted(name, file),
+        "keep the file private, because root on any node can use it to revoke " + name,
+        "to use it, run on another node: selvedge revoke --from " + file);
+    return code;
+  }
 
-    private void requireOneTarget() {
-        if (from == null ? nameOrKey.isEmpty() : !nameOrKey.isEmpty() || prepare != null) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "specify either NODE|KEY, optionally with --prepare FILE, or only --from FILE");
-        }
+  /** Returns the revocation of a key, or null if the key has no grant. */
+  private static @Nullable SignedRecord sign(
+      NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
+      throws IOException {
+    for (var record : records) {
+      var grant = grantIn(record);
+      if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
+        return ProvisionalRevocation.sign(enrollment.authority().signer(), record.subject(), grant);
+      }
     }
+    return null;
+  }
 
-    private int prepare(
-            Path file, NodeEnrollment enrollment, List<SignedRecord> records, String name)
-            throws IOException {
-        var keys =
-                new RegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
-        var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
-        if (revocation == null) {
-            throw new CommandException(
-                    ExitCode.NOT_FOUND,
-                    "%s has no valid keys; let it join, and then prepare its revocation"
-                            .formatted(name));
-        }
-
-        if (dryRun.isSet()) {
-            return dryRun.report(
-                    out(), "would write a revocation of %s to %s".formatted(name, file));
-        }
-        int code =
-                AtomicPrivateFileWriter.create(
-                        file,
-                        content -> {
-                            content.write(LocalRevokeCommand.content(revocation));
-                            return ExitCode.DONE.code();
-                        });
-        CommandResultPrinter.print(
-                out(),
-                "prepared a revocation of %s in %s; the node is not revoked yet"
-                        .formatted(name, file),
-                "keep the file private, because root on any node can use it to revoke " + name,
-                "to use it, run on another node: selvedge revoke --from " + file);
-        return code;
+  /**
+   * Passes a revocation to the local node, because the authority may be starting, or busy for
+   * minutes.
+   */
+  private void publishNow(
+      NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key) {
+    try {
+      var revocation = sign(enrollment, records, name, key);
+      if (revocation != null) {
+        var _ =
+            NodeSocketClient.line(node.settings().socket(), RevocationReceiver.request(revocation));
+      }
+    } catch (IOException | CommandException failed) {
+      err().println("warning: the revocation must wait for the authority: " + failed.getMessage());
     }
+  }
 
-    /** Returns the revocation of a key, or null if the key has no grant. */
-    private static @Nullable SignedRecord sign(
-            NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
-            throws IOException {
-        for (var record : records) {
-            var grant = grantIn(record);
-            if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
-                return ProvisionalRevocation.sign(
-                        enrollment.authority().signer(), record.subject(), grant);
-            }
-        }
-        return null;
+  private static @Nullable NodeGrant grantIn(SignedRecord record) {
+    return record.type().equals(RecordType.NODE_GRANT)
+            && record.decodePayload() instanceof NodeGrant grant
+        ? grant
+        : null;
+  }
+
+  private record Target(String name, Set<Role> roles) {}
+
+  /**
+   * Searches the grants first, because reading the manifests of a large fabric takes many seconds.
+   */
+  private Target findNode(NodeEnrollment enrollment, List<SignedRecord> records)
+      throws IOException {
+    for (var record : records) {
+      var grant = grantIn(record);
+      if (grant != null && grant.name().equals(nameOrKey)) {
+        return new Target(grant.name(), grant.roles());
+      }
     }
+    var nodes = NodeInventory.read(enrollment, records, Instant.now()).nodes();
+    var hex = nameOrKey.toLowerCase(Locale.ROOT);
+    return nodes.stream()
+        .filter(each -> each.name().equals(nameOrKey))
+        .findFirst()
+        .or(() -> nodes.stream().filter(each -> each.hasKeyPrefix(hex)).findFirst())
+        .map(each -> new Target(each.name(), each.roles()))
+        .orElseThrow(() ->
+            new CommandException(
+                ExitCode.NOT_FOUND,
+                ("no node has the name or key prefix '%s'; run"
+                        + " 'selvedge get enrollments' to list the nodes")
+                    .formatted(nameOrKey)));
+  }
 
-    /**
-     * Passes a revocation to the local node, because the authority may be starting, or busy for
-     * minutes.
-     */
-    private void publishNow(
-            NodeEnrollment enrollment,
-            List<SignedRecord> records,
-            String name,
-            RecordPublicKey key) {
-        try {
-            var revocation = sign(enrollment, records, name, key);
-            if (revocation != null) {
-                var _ =
-                        NodeSocketClient.line(
-                                node.settings().socket(), RevocationReceiver.request(revocation));
-            }
-        } catch (IOException | CommandException failed) {
-            err().println(
-                            "warning: the revocation must wait for the authority: "
-                                    + failed.getMessage());
-        }
+  private static List<String> nextSteps(Target node) {
+    var nextSteps = new ArrayList<String>();
+    if (node.roles().contains(Role.CLOUD)) {
+      nextSteps.add(
+          "the revoked node also had the authority's key; if that key may"
+              + " be compromised, replace the authority (see"
+              + " docs/how-to/back-up-and-restore.md)");
     }
-
-    private static @Nullable NodeGrant grantIn(SignedRecord record) {
-        return record.type().equals(RecordType.NODE_GRANT)
-                        && record.decodePayload() instanceof NodeGrant grant
-                ? grant
-                : null;
+    if (node.roles().contains(Role.CONNECTOR)) {
+      nextSteps.add(
+          "the revoked node was a connector; edges without another"
+              + " connector cannot reach the cloud and receive the revocation"
+              + " only from neighboring nodes");
     }
-
-    private record Target(String name, Set<Role> roles) {}
-
-    /**
-     * Searches the grants first, because reading the manifests of a large fabric takes many
-     * seconds.
-     */
-    private Target findNode(NodeEnrollment enrollment, List<SignedRecord> records)
-            throws IOException {
-        for (var record : records) {
-            var grant = grantIn(record);
-            if (grant != null && grant.name().equals(nameOrKey)) {
-                return new Target(grant.name(), grant.roles());
-            }
-        }
-        var nodes = NodeInventory.read(enrollment, records, Instant.now()).nodes();
-        var hex = nameOrKey.toLowerCase(Locale.ROOT);
-        return nodes.stream()
-                .filter(each -> each.name().equals(nameOrKey))
-                .findFirst()
-                .or(() -> nodes.stream().filter(each -> each.hasKeyPrefix(hex)).findFirst())
-                .map(each -> new Target(each.name(), each.roles()))
-                .orElseThrow(() ->
-                        new CommandException(
-                                ExitCode.NOT_FOUND,
-                                ("no node has the name or key prefix '%s'; run"
-                                                + " 'selvedge get enrollments' to list the nodes")
-                                        .formatted(nameOrKey)));
-    }
-
-    private static List<String> nextSteps(Target node) {
-        var nextSteps = new ArrayList<String>();
-        if (node.roles().contains(Role.CLOUD)) {
-            nextSteps.add(
-                    "the revoked node also had the authority's key; if that key may"
-                            + " be compromised, replace the authority (see"
-                            + " docs/how-to/back-up-and-restore.md)");
-        }
-        if (node.roles().contains(Role.CONNECTOR)) {
-            nextSteps.add(
-                    "the revoked node was a connector; edges without another"
-                            + " connector cannot reach the cloud and receive the revocation"
-                            + " only from neighboring nodes");
-        }
-        nextSteps.add(
-                "to see which nodes have not received the revocation yet, run: selvedge convergence");
-        nextSteps.add(
-                ("to let this host or another join as %s with new keys, run:"
-                                + " selvedge invite %s")
-                        .formatted(node.name(), node.name()));
-        nextSteps.add(
-                "to remove the node completely, remove it from its Communities, and then delete its Node");
-        return nextSteps;
-    }
+    nextSteps.add(
+        "to see which nodes have not received the revocation yet, run: selvedge convergence");
+    nextSteps.add(
+        ("to let this host or another join as %s with new keys, run:" + " selvedge invite %s")
+            .formatted(node.name(), node.name()));
+    nextSteps.add(
+        "to remove the node completely, remove it from its Communities, and then delete its Node");
+    return nextSteps;
+  }
 }

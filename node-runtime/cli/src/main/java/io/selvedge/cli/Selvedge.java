@@ -28,191 +28,188 @@ import picocli.CommandLine;
 
 /** The full {@code selvedge} command: the commands of {@link NodeMain} plus fabric management. */
 public final class Selvedge {
-    private static final List<String> COMMAND_NAMES =
-            List.of(
-                    "apply",
-                    "authority",
-                    "clean-nodes",
-                    "cluster",
-                    "completion",
-                    "connectivity",
-                    "console",
-                    "convergence",
-                    "delete",
-                    "describe",
-                    "diff",
-                    "doctor",
-                    "enroll",
-                    "get",
-                    "history",
-                    "install",
-                    "invite",
-                    "man",
-                    "migrate",
-                    "ping",
-                    "revoke",
-                    "rollback",
-                    "service",
-                    "resolve",
-                    "dns-log",
-                    "status",
-                    "topology",
-                    "cds-train",
-                    "uninstall",
-                    "upgrade",
-                    "validate",
-                    "why-not");
+  private static final List<String> COMMAND_NAMES =
+      List.of(
+          "apply",
+          "authority",
+          "clean-nodes",
+          "cluster",
+          "completion",
+          "connectivity",
+          "console",
+          "convergence",
+          "delete",
+          "describe",
+          "diff",
+          "doctor",
+          "enroll",
+          "get",
+          "history",
+          "install",
+          "invite",
+          "man",
+          "migrate",
+          "ping",
+          "revoke",
+          "rollback",
+          "service",
+          "resolve",
+          "dns-log",
+          "status",
+          "topology",
+          "cds-train",
+          "uninstall",
+          "upgrade",
+          "validate",
+          "why-not");
 
-    /** The commands for a Kubernetes cluster that run on the workstation. */
-    private static final List<String> CLUSTER_COMMANDS =
-            List.of("backup", "restore", "rollout", "support-bundle");
+  /** The commands for a Kubernetes cluster that run on the workstation. */
+  private static final List<String> CLUSTER_COMMANDS =
+      List.of("backup", "restore", "rollout", "support-bundle");
 
-    /** The options that select a target other than a Kubernetes cluster. */
-    static final List<String> LOCAL_TARGETS =
-            List.of("--lab", "--config", "--socket", "--api", "--enrollment");
+  /** The options that select a target other than a Kubernetes cluster. */
+  static final List<String> LOCAL_TARGETS =
+      List.of("--lab", "--config", "--socket", "--api", "--enrollment");
 
-    /** The commands that work on the host on which they are started. */
-    static final List<String> HOST_COMMANDS = List.of("node", "join", "enroll");
+  /** The commands that work on the host on which they are started. */
+  static final List<String> HOST_COMMANDS = List.of("node", "join", "enroll");
 
-    private static CliExtension extension = new CliExtension() {};
+  private static CliExtension extension = new CliExtension() {};
 
-    private Selvedge() {}
+  private Selvedge() {}
 
-    /** Installs the extension for this JVM. Call this method before any command is created. */
-    public static void extend(CliExtension installed) {
-        extension = installed;
+  /** Installs the extension for this JVM. Call this method before any command is created. */
+  public static void extend(CliExtension installed) {
+    extension = installed;
+  }
+
+  static CliExtension extension() {
+    return extension;
+  }
+
+  public static void main(String[] args) {
+    if ("kubectl_complete-selvedge".equals(System.getProperty("selvedge.program"))) {
+      System.setProperty("selvedge.program", "kubectl-selvedge");
+      System.out.print(CompletionCandidates.of(List.of(args)));
+    } else if (args.length > 0 && args[0].equals(CompletionCandidates.COMMAND)) {
+      System.out.print(CompletionCandidates.of(List.of(args).subList(1, args.length)));
+    } else if (selectsCluster(args)) {
+      NodeMain.exit(KubernetesCommandRouter.execute(args));
+    } else {
+      NodeMain.run(args, Selvedge::commandLine);
     }
+  }
 
-    static CliExtension extension() {
-        return extension;
+  /**
+   * Returns whether the target is a cluster: because the user selected one, or because there is a
+   * kubeconfig but neither a node nor a running lab on this host. Every command calls this method,
+   * so it must not load further classes if the target is local.
+   */
+  static boolean selectsCluster(String[] args) {
+    boolean local = false;
+    boolean node = false;
+    for (int i = 0; i < args.length && !args[i].equals("--"); i++) {
+      var name = args[i].split("=", 2)[0];
+      if (name.equals("--kubeconfig") || name.equals("--context")) {
+        return true;
+      }
+      local |= LOCAL_TARGETS.contains(name);
+      node |= name.equals("--node");
     }
+    if (KubernetesOptions.isPlugin()) {
+      return true;
+    }
+    return !local
+        && args.length > 0
+        && !HOST_COMMANDS.contains(args[0])
+        && !extension.commands().names().contains(args[0])
+        && System.getenv("SELVEDGE_SOCKET") == null
+        && !Files.exists(NodeSettings.DEFAULT_FILE)
+        && !extension.labSelector().isRunning()
+        && (node
+            || System.getenv("KUBECONFIG") != null
+            || !new KubernetesOptions().files().isEmpty());
+  }
 
-    public static void main(String[] args) {
-        if ("kubectl_complete-selvedge".equals(System.getProperty("selvedge.program"))) {
-            System.setProperty("selvedge.program", "kubectl-selvedge");
-            System.out.print(CompletionCandidates.of(List.of(args)));
-        } else if (args.length > 0 && args[0].equals(CompletionCandidates.COMMAND)) {
-            System.out.print(CompletionCandidates.of(List.of(args).subList(1, args.length)));
-        } else if (selectsCluster(args)) {
-            NodeMain.exit(KubernetesCommandRouter.execute(args));
-        } else {
-            NodeMain.run(args, Selvedge::commandLine);
-        }
-    }
+  /**
+   * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
+   * subcommand is created, which saves startup time.
+   */
+  public static CommandLine commandLine(String... args) {
+    return commandLine(false, args);
+  }
 
-    /**
-     * Returns whether the target is a cluster: because the user selected one, or because there is a
-     * kubeconfig but neither a node nor a running lab on this host. Every command calls this
-     * method, so it must not load further classes if the target is local.
-     */
-    static boolean selectsCluster(String[] args) {
-        boolean local = false;
-        boolean node = false;
-        for (int i = 0; i < args.length && !args[i].equals("--"); i++) {
-            var name = args[i].split("=", 2)[0];
-            if (name.equals("--kubeconfig") || name.equals("--context")) {
-                return true;
-            }
-            local |= LOCAL_TARGETS.contains(name);
-            node |= name.equals("--node");
-        }
-        if (KubernetesOptions.isPlugin()) {
-            return true;
-        }
-        return !local
-                && args.length > 0
-                && !HOST_COMMANDS.contains(args[0])
-                && !extension.commands().names().contains(args[0])
-                && System.getenv("SELVEDGE_SOCKET") == null
-                && !Files.exists(NodeSettings.DEFAULT_FILE)
-                && !extension.labSelector().isRunning()
-                && (node
-                        || System.getenv("KUBECONFIG") != null
-                        || !new KubernetesOptions().files().isEmpty());
+  /**
+   * Builds the picocli command tree.
+   *
+   * @param forCluster whether the user selected a cluster; if so, the commands of the extension are
+   *     omitted
+   */
+  static CommandLine commandLine(boolean forCluster, String... args) {
+    var extra = forCluster ? LazySubcommands.NONE : extension.commands();
+    var names = new ArrayList<>(COMMAND_NAMES);
+    names.addAll(CLUSTER_COMMANDS);
+    names.addAll(extra.names());
+    Function<String, Object> factory =
+        name -> extra.names().contains(name) ? extra.factory().apply(name) : createCommand(name);
+    var line = NodeMain.commandLine(new LazySubcommands(names, factory), args);
+    KubernetesOptionsHelp.install(line);
+    line.getCommandSpec()
+        .usageMessage()
+        .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
+    if (!forCluster) {
+      extension.customizeHelp(line);
     }
+    if (KubernetesOptions.isPlugin()) {
+      usePluginSynopsis(line);
+    }
+    return line;
+  }
 
-    /**
-     * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
-     * subcommand is created, which saves startup time.
-     */
-    public static CommandLine commandLine(String... args) {
-        return commandLine(false, args);
-    }
+  private static void usePluginSynopsis(CommandLine line) {
+    line.getCommandSpec().usageMessage().synopsisHeading("Usage: kubectl ");
+    line.getSubcommands().values().forEach(Selvedge::usePluginSynopsis);
+  }
 
-    /**
-     * Builds the picocli command tree.
-     *
-     * @param forCluster whether the user selected a cluster; if so, the commands of the extension
-     *     are omitted
-     */
-    static CommandLine commandLine(boolean forCluster, String... args) {
-        var extra = forCluster ? LazySubcommands.NONE : extension.commands();
-        var names = new ArrayList<>(COMMAND_NAMES);
-        names.addAll(CLUSTER_COMMANDS);
-        names.addAll(extra.names());
-        Function<String, Object> factory =
-                name ->
-                        extra.names().contains(name)
-                                ? extra.factory().apply(name)
-                                : createCommand(name);
-        var line = NodeMain.commandLine(new LazySubcommands(names, factory), args);
-        KubernetesOptionsHelp.install(line);
-        line.getCommandSpec()
-                .usageMessage()
-                .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
-        if (!forCluster) {
-            extension.customizeHelp(line);
-        }
-        if (KubernetesOptions.isPlugin()) {
-            usePluginSynopsis(line);
-        }
-        return line;
-    }
-
-    private static void usePluginSynopsis(CommandLine line) {
-        line.getCommandSpec().usageMessage().synopsisHeading("Usage: kubectl ");
-        line.getSubcommands().values().forEach(Selvedge::usePluginSynopsis);
-    }
-
-    private static Object createCommand(String name) {
-        return switch (name) {
-            case "apply" -> new AbstractRolloutCommand.Apply();
-            case "authority" -> new AuthorityCommand();
-            case "clean-nodes" -> new CleanNodesCommand();
-            case "cluster" -> new ClusterSetCommand();
-            case "man" -> new ManPageCommand();
-            case "migrate" -> new MigrateCommand();
-            case "completion" -> new CompletionCommand();
-            case "connectivity" -> new ConnectivityCommand();
-            case "console" -> new ConsoleCommand();
-            case "convergence" -> new ConvergenceCommand(new AuthorityClient());
-            case "delete" -> new AbstractRolloutCommand.Delete();
-            case "describe" -> new DescribeCommand();
-            case "diff" -> new DiffCommand();
-            case "doctor" -> new DoctorCommand(new AuthorityClient());
-            case "enroll" -> new EnrollCommand();
-            case "get" -> new GetCommand();
-            case "history" -> new HistoryCommand();
-            case "install" -> new InstallCommand();
-            case "uninstall" -> new UninstallCommand();
-            case "upgrade" -> new UpgradeCommand();
-            case "invite" -> new InviteCommand();
-            case "ping" -> new PingCommand(new AuthorityClient());
-            case "revoke" -> new RevokeCommand();
-            case "resolve" -> new ResolveCommand(new AuthorityClient());
-            case "dns-log" -> new DnsLogCommand();
-            case "service" -> new ServiceCommand(new AuthorityClient());
-            case "status" -> new StatusCommand();
-            case "topology" -> new TopologyCommand();
-            case "cds-train" -> new CdsTrainCommand();
-            case "validate" -> new ValidateCommand();
-            case "why-not" -> new WhyNotCommand(new AuthorityClient());
-            case "backup" -> new PodBackupCommand.Backup();
-            case "restore" -> new PodBackupCommand.Restore();
-            case "rollback" -> new RollbackCommand();
-            case "rollout" -> new PodRolloutCommand();
-            case "support-bundle" -> new FabricSupportBundleCommand();
-            default -> throw LazySubcommands.unknown(name);
-        };
-    }
+  private static Object createCommand(String name) {
+    return switch (name) {
+      case "apply" -> new AbstractRolloutCommand.Apply();
+      case "authority" -> new AuthorityCommand();
+      case "clean-nodes" -> new CleanNodesCommand();
+      case "cluster" -> new ClusterSetCommand();
+      case "man" -> new ManPageCommand();
+      case "migrate" -> new MigrateCommand();
+      case "completion" -> new CompletionCommand();
+      case "connectivity" -> new ConnectivityCommand();
+      case "console" -> new ConsoleCommand();
+      case "convergence" -> new ConvergenceCommand(new AuthorityClient());
+      case "delete" -> new AbstractRolloutCommand.Delete();
+      case "describe" -> new DescribeCommand();
+      case "diff" -> new DiffCommand();
+      case "doctor" -> new DoctorCommand(new AuthorityClient());
+      case "enroll" -> new EnrollCommand();
+      case "get" -> new GetCommand();
+      case "history" -> new HistoryCommand();
+      case "install" -> new InstallCommand();
+      case "uninstall" -> new UninstallCommand();
+      case "upgrade" -> new UpgradeCommand();
+      case "invite" -> new InviteCommand();
+      case "ping" -> new PingCommand(new AuthorityClient());
+      case "revoke" -> new RevokeCommand();
+      case "resolve" -> new ResolveCommand(new AuthorityClient());
+      case "dns-log" -> new DnsLogCommand();
+      case "service" -> new ServiceCommand(new AuthorityClient());
+      case "status" -> new StatusCommand();
+      case "topology" -> new TopologyCommand();
+      case "cds-train" -> new CdsTrainCommand();
+      case "validate" -> new ValidateCommand();
+      case "why-not" -> new WhyNotCommand(new AuthorityClient());
+      case "backup" -> new PodBackupCommand.Backup();
+      case "restore" -> new PodBackupCommand.Restore();
+      case "rollback" -> new RollbackCommand();
+      case "rollout" -> new PodRolloutCommand();
+      case "support-bundle" -> new FabricSupportBundleCommand();
+      default -> throw LazySubcommands.unknown(name);
+    };
+  }
 }

@@ -18,38 +18,34 @@ import java.util.stream.Collectors;
  * @param since the last change in the health of a node
  */
 record SiteStatus(
-        String name, String health, int online, Instant since, String region, List<String> nodes) {
-    static List<SiteStatus> of(StatusReply status) {
-        return status.nodes().stream()
-                .collect(
-                        Collectors.groupingBy(
-                                node -> node.site().isEmpty() ? node.name() : node.site()))
-                .entrySet()
-                .stream()
-                .map(SiteStatus::of)
-                .toList();
-    }
+    String name, String health, int online, Instant since, String region, List<String> nodes) {
+  static List<SiteStatus> of(StatusReply status) {
+    return status.nodes().stream()
+        .collect(Collectors.groupingBy(node -> node.site().isEmpty() ? node.name() : node.site()))
+        .entrySet()
+        .stream()
+        .map(SiteStatus::of)
+        .toList();
+  }
 
-    private static SiteStatus of(Map.Entry<String, List<StatusReply.Node>> site) {
-        var nodes = site.getValue();
-        var periods =
-                nodes.stream()
-                        .map(node ->
-                                node.health() != null
-                                        ? node.health()
-                                        : new NodeHealthPeriod("unknown", null, node.since(), null))
-                        .toList();
-        var states = periods.stream().map(NodeHealthPeriod::state).toList();
-        return new SiteStatus(
-                site.getKey(),
-                states.stream().allMatch(states.getFirst()::equals)
-                        ? states.getFirst()
-                        : "degraded",
-                nodes.size()
-                        - Collections.frequency(states, NodeHealthPeriod.OFFLINE)
-                        - Collections.frequency(states, "unknown"),
-                Collections.max(periods.stream().map(NodeHealthPeriod::since).toList()),
-                nodes.getFirst().region(),
-                nodes.stream().map(StatusReply.Node::name).toList());
-    }
+  private static SiteStatus of(Map.Entry<String, List<StatusReply.Node>> site) {
+    var nodes = site.getValue();
+    var periods =
+        nodes.stream()
+            .map(node ->
+                node.health() != null
+                    ? node.health()
+                    : new NodeHealthPeriod("unknown", null, node.since(), null))
+            .toList();
+    var states = periods.stream().map(NodeHealthPeriod::state).toList();
+    return new SiteStatus(
+        site.getKey(),
+        states.stream().allMatch(states.getFirst()::equals) ? states.getFirst() : "degraded",
+        nodes.size()
+            - Collections.frequency(states, NodeHealthPeriod.OFFLINE)
+            - Collections.frequency(states, "unknown"),
+        Collections.max(periods.stream().map(NodeHealthPeriod::since).toList()),
+        nodes.getFirst().region(),
+        nodes.stream().map(StatusReply.Node::name).toList());
+  }
 }

@@ -40,276 +40,261 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code selvedge status}, which shows the current or past state of the fabric. */
 @Command(
-        name = "status",
-        description =
-                "Show the nodes, tunnels, Communities and services of the fabric, now or at"
-                        + " a past time.",
-        footer = {
-            "  selvedge status",
-            "  selvedge status --wait --timeout 2m",
-            "  selvedge status --at 'yesterday 14:00' -o json"
-        })
+    name = "status",
+    description =
+        "Show the nodes, tunnels, Communities and services of the fabric, now or at"
+            + " a past time.",
+    footer = {
+      "  selvedge status",
+      "  selvedge status --wait --timeout 2m",
+      "  selvedge status --at 'yesterday 14:00' -o json"
+    })
 final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
 
-    private static final int CHECK_TIMEOUT_SECONDS = 5;
+  private static final int CHECK_TIMEOUT_SECONDS = 5;
 
-    /**
-     * The query parameter that limits how long the queried node waits for the health results of
-     * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
-     * unresponsive, the client therefore still receives the results of the other nodes.
-     */
-    static final int CHECK_DEADLINE_MILLIS = 4_500;
+  /**
+   * The query parameter that limits how long the queried node waits for the health results of other
+   * nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
+   * unresponsive, the client therefore still receives the results of the other nodes.
+   */
+  static final int CHECK_DEADLINE_MILLIS = 4_500;
 
-    private static final String UNHEALTHY_WARNING =
-            "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
-    @Mixin private HealthWaitOptions healthWait;
+  private static final String UNHEALTHY_WARNING =
+      "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
+  @Mixin private HealthWaitOptions healthWait;
 
-    private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
+  private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
 
-    private boolean hasStarted;
+  private boolean hasStarted;
 
-    StatusCommand() {
-        this(STARTUP_WAIT);
+  StatusCommand() {
+    this(STARTUP_WAIT);
+  }
+
+  StatusCommand(Duration startupWait) {
+    super("/v1/status", StatusReply.class, startupWait);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (healthWait.isSet() && liveApi().isEmpty()) {
+      throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
     }
-
-    StatusCommand(Duration startupWait) {
-        super("/v1/status", StatusReply.class, startupWait);
+    try {
+      var timeout = healthWait.await(this::firstError);
+      int code = super.call();
+      if (timeout != null) {
+        throw timeout;
+      }
+      return code;
+    } catch (CommandException failed) {
+      if (!String.valueOf(failed.getMessage()).endsWith(NodeSocketClient.NO_AUTHORITY)) {
+        throw failed;
+      }
+      return localStatus(healthWait).orElseThrow(() -> failed).call();
     }
+  }
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        if (healthWait.isSet() && liveApi().isEmpty()) {
-            throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
-        }
-        try {
-            var timeout = healthWait.await(this::firstError);
-            int code = super.call();
-            if (timeout != null) {
-                throw timeout;
-            }
-            return code;
-        } catch (CommandException failed) {
-            if (!String.valueOf(failed.getMessage()).endsWith(NodeSocketClient.NO_AUTHORITY)) {
-                throw failed;
-            }
-            return localStatus(healthWait).orElseThrow(() -> failed).call();
-        }
+  private String firstError() throws IOException {
+    var api = liveApi().orElseThrow();
+    // The checks know nothing about the missing nodes until the authority has started.
+    hasStarted =
+        hasStarted
+            || !Json.fromTree(api.get(new RequestUri("/v1/status", Map.of())), StatusReply.class)
+                .nodes()
+                .isEmpty();
+    return hasStarted
+        ? api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class).firstError()
+        : "the authority has not admitted a node yet";
+  }
+
+  /**
+   * Prints the status. The health checks of the nodes run concurrently with the query to the
+   * authority.
+   */
+  @Override
+  ExitCode print(PrintWriter out) throws IOException {
+    runningChecks = checks();
+    return super.print(out);
+  }
+
+  private FabricHealth awaitChecks() {
+    if (runningChecks.isDone()) {
+      return runningChecks.join();
     }
-
-    private String firstError() throws IOException {
-        var api = liveApi().orElseThrow();
-        // The checks know nothing about the missing nodes until the authority has started.
-        hasStarted =
-                hasStarted
-                        || !Json.fromTree(
-                                        api.get(new RequestUri("/v1/status", Map.of())),
-                                        StatusReply.class)
-                                .nodes()
-                                .isEmpty();
-        return hasStarted
-                ? api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class).firstError()
-                : "the authority has not admitted a node yet";
+    try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
+      return runningChecks.join();
     }
+  }
 
-    /**
-     * Prints the status. The health checks of the nodes run concurrently with the query to the
-     * authority.
-     */
-    @Override
-    ExitCode print(PrintWriter out) throws IOException {
-        runningChecks = checks();
-        return super.print(out);
+  /** Adds the state of the network policies and of the TCP fallback to the nodes. */
+  @Override
+  Object document(StatusReply status) {
+    var checks = awaitChecks().nodesByName();
+    var nodes = new ArrayList<Map<?, ?>>();
+    for (var node : status.nodes()) {
+      var fields = Json.fields(node);
+      var check = checks.get(node.name());
+      if (check != null && check.networkPolicy() != null) {
+        fields.put("networkPolicy", check.networkPolicy());
+      }
+      if (check != null && check.tcpFallback()) {
+        fields.put("tcpFallback", true);
+      }
+      nodes.add(fields);
     }
+    var document = Json.fields(status);
+    document.put("nodes", nodes);
+    return document;
+  }
 
-    private FabricHealth awaitChecks() {
-        if (runningChecks.isDone()) {
-            return runningChecks.join();
-        }
-        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-            return runningChecks.join();
-        }
+  @Override
+  boolean isEmpty(StatusReply status) {
+    return status.nodes().isEmpty() && status.problems().isEmpty();
+  }
+
+  private CompletableFuture<FabricHealth> checks() {
+    return liveApi()
+        .map(api ->
+            CompletableFuture.supplyAsync(() -> checks(api))
+                .completeOnTimeout(FabricHealth.EMPTY, CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        .orElse(CompletableFuture.completedFuture(FabricHealth.EMPTY));
+  }
+
+  private static FabricHealth checks(FabricQueryClient api) {
+    try {
+      return api.query(new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS), FabricHealth.class);
+    } catch (IOException | CommandException unreachable) {
+      return FabricHealth.EMPTY;
     }
+  }
 
-    /** Adds the state of the network policies and of the TCP fallback to the nodes. */
-    @Override
-    Object document(StatusReply status) {
-        var checks = awaitChecks().nodesByName();
-        var nodes = new ArrayList<Map<?, ?>>();
-        for (var node : status.nodes()) {
-            var fields = Json.fields(node);
-            var check = checks.get(node.name());
-            if (check != null && check.networkPolicy() != null) {
-                fields.put("networkPolicy", check.networkPolicy());
-            }
-            if (check != null && check.tcpFallback()) {
-                fields.put("tcpFallback", true);
-            }
-            nodes.add(fields);
-        }
-        var document = Json.fields(status);
-        document.put("nodes", nodes);
-        return document;
+  @Override
+  String text(StatusReply status) {
+    var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
+    tunnels.optional("UNTIL", "SINCE");
+    for (var tunnel : status.tunnels()) {
+      tunnels.row(
+          tunnel.low(),
+          tunnel.high(),
+          tunnel.state().toString(),
+          Terminal.time(tunnel.since()),
+          Terminal.time(tunnel.until()),
+          detail(tunnel),
+          Objects.toString(tunnel.cause(), ""));
     }
-
-    @Override
-    boolean isEmpty(StatusReply status) {
-        return status.nodes().isEmpty() && status.problems().isEmpty();
+    var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
+    for (var community : status.communities()) {
+      communities.row(
+          community.name(),
+          String.join(",", community.members()),
+          Terminal.time(community.since()));
     }
-
-    private CompletableFuture<FabricHealth> checks() {
-        return liveApi()
-                .map(api ->
-                        CompletableFuture.supplyAsync(() -> checks(api))
-                                .completeOnTimeout(
-                                        FabricHealth.EMPTY,
-                                        CHECK_TIMEOUT_SECONDS,
-                                        TimeUnit.SECONDS))
-                .orElse(CompletableFuture.completedFuture(FabricHealth.EMPTY));
+    var services =
+        new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
+    for (var service : status.services()) {
+      services.row(
+          service.name(),
+          String.join(",", service.clusterIps()),
+          String.join(",", service.ports()),
+          Integer.toString(service.pods()),
+          Terminal.time(service.since()));
     }
+    var problems = new ArrayList<>(status.problems());
 
-    private static FabricHealth checks(FabricQueryClient api) {
-        try {
-            return api.query(
-                    new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS), FabricHealth.class);
-        } catch (IOException | CommandException unreachable) {
-            return FabricHealth.EMPTY;
-        }
+    // Format these tables while the health checks are still running.
+    var others =
+        List.of(
+            unhealthyNodes(
+                    status.nodes().stream()
+                        .map(each ->
+                            new FabricTopology.Node(each.name(), each.roles(), each.health())))
+                .toSummary("unhealthy nodes", "STATE"),
+            tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
+            communities.toSummary("Communities", ""),
+            services.toSummary("services", ""));
+    var health = awaitChecks().nodesByName();
+    var tables =
+        Stream.concat(
+                Stream.of(nodes(status, health).toSummary("nodes", "HEALTH", "healthy")),
+                others.stream())
+            .filter(table -> !table.isEmpty())
+            .collect(Collectors.joining("\n"));
+    var unlisted = new TreeMap<>(health);
+    status.nodes().forEach(node -> unlisted.remove(node.name()));
+    unlisted.values().stream()
+        .filter(each -> !each.responded() && !each.isOffline())
+        .forEach(each -> problems.add(Problem.error(each.queryFailure()).withCode("unresponsive")));
+    awaitChecks().problems().stream()
+        .filter(each -> each.code().equals(NodeCheckResult.OFFLINE))
+        .forEach(problems::add);
+    var clusters = new RemoteClusterTable(status.clusters());
+    var policies = new LinkedHashMap<String, PolicySummary>();
+    for (var node : health.values()) {
+      if (node.networkPolicy() != null) {
+        policies.put(node.node(), node.networkPolicy());
+      }
     }
+    return heading(status.at())
+        + Terminal.problemSummary(problems)
+        + tables
+        + (policies.values().stream().anyMatch(PolicyStatusTable::isRelevant)
+            ? PolicyStatusTable.of(policies)
+            : "")
+        + clusters.table()
+        + clusters.findings()
+        + (liveApi().isPresent() && awaitChecks().equals(FabricHealth.EMPTY)
+            ? "\n! the health checks did not complete, so the recorded health is"
+                + " shown; to repeat the checks, run: selvedge doctor\n"
+            : health.values().stream().allMatch(each -> each.passes() || each.isOffline())
+                ? ""
+                : "\n" + UNHEALTHY_WARNING);
+  }
 
-    @Override
-    String text(StatusReply status) {
-        var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
-        tunnels.optional("UNTIL", "SINCE");
-        for (var tunnel : status.tunnels()) {
-            tunnels.row(
-                    tunnel.low(),
-                    tunnel.high(),
-                    tunnel.state().toString(),
-                    Terminal.time(tunnel.since()),
-                    Terminal.time(tunnel.until()),
-                    detail(tunnel),
-                    Objects.toString(tunnel.cause(), ""));
-        }
-        var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
-        for (var community : status.communities()) {
-            communities.row(
-                    community.name(),
-                    String.join(",", community.members()),
-                    Terminal.time(community.since()));
-        }
-        var services =
-                new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
-        for (var service : status.services()) {
-            services.row(
-                    service.name(),
-                    String.join(",", service.clusterIps()),
-                    String.join(",", service.ports()),
-                    Integer.toString(service.pods()),
-                    Terminal.time(service.since()));
-        }
-        var problems = new ArrayList<>(status.problems());
+  private static TextTable nodes(StatusReply status, Map<String, NodeCheckResult> health) {
 
-        // Format these tables while the health checks are still running.
-        var others =
-                List.of(
-                        unhealthyNodes(
-                                        status.nodes().stream()
-                                                .map(each ->
-                                                        new FabricTopology.Node(
-                                                                each.name(),
-                                                                each.roles(),
-                                                                each.health())))
-                                .toSummary("unhealthy nodes", "STATE"),
-                        tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
-                        communities.toSummary("Communities", ""),
-                        services.toSummary("services", ""));
-        var health = awaitChecks().nodesByName();
-        var tables =
-                Stream.concat(
-                                Stream.of(
-                                        nodes(status, health)
-                                                .toSummary("nodes", "HEALTH", "healthy")),
-                                others.stream())
-                        .filter(table -> !table.isEmpty())
-                        .collect(Collectors.joining("\n"));
-        var unlisted = new TreeMap<>(health);
-        status.nodes().forEach(node -> unlisted.remove(node.name()));
-        unlisted.values().stream()
-                .filter(each -> !each.responded() && !each.isOffline())
-                .forEach(each ->
-                        problems.add(Problem.error(each.queryFailure()).withCode("unresponsive")));
-        awaitChecks().problems().stream()
-                .filter(each -> each.code().equals(NodeCheckResult.OFFLINE))
-                .forEach(problems::add);
-        var clusters = new RemoteClusterTable(status.clusters());
-        var policies = new LinkedHashMap<String, PolicySummary>();
-        for (var node : health.values()) {
-            if (node.networkPolicy() != null) {
-                policies.put(node.node(), node.networkPolicy());
-            }
-        }
-        return heading(status.at())
-                + Terminal.problemSummary(problems)
-                + tables
-                + (policies.values().stream().anyMatch(PolicyStatusTable::isRelevant)
-                        ? PolicyStatusTable.of(policies)
-                        : "")
-                + clusters.table()
-                + clusters.findings()
-                + (liveApi().isPresent() && awaitChecks().equals(FabricHealth.EMPTY)
-                        ? "\n! the health checks did not complete, so the recorded health is"
-                                + " shown; to repeat the checks, run: selvedge doctor\n"
-                        : health.values().stream()
-                                        .allMatch(each -> each.passes() || each.isOffline())
-                                ? ""
-                                : "\n" + UNHEALTHY_WARNING);
+    var nodes =
+        new TextTable(
+            "NODE",
+            "HEALTH",
+            "DROPPED",
+            "ROLES",
+            "SITE",
+            "FABRIC",
+            "PODS",
+            "SINCE",
+            "LAST SEEN",
+            "PROBLEM");
+    nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
+    for (var node : status.nodes()) {
+      var check = health.get(node.name());
+      nodes.row(
+          node.name(),
+          check == null ? node.health() == null ? "" : node.health().state() : check.state(),
+          check == null ? "" : Objects.toString(check.dropped(), ""),
+          String.join(",", node.roles()),
+          node.site().isEmpty() ? node.name() : node.site(),
+          Objects.toString(node.fabricAddress(), ""),
+          String.join(",", node.podCidrs()),
+          Terminal.time(node.since()),
+          Terminal.time(node.lastSeen()),
+          node.problem() == null && check != null && !check.isOffline()
+              ? check.queryFailure()
+              : Objects.toString(node.problem(), ""));
     }
+    return nodes;
+  }
 
-    private static TextTable nodes(StatusReply status, Map<String, NodeCheckResult> health) {
-
-        var nodes =
-                new TextTable(
-                        "NODE",
-                        "HEALTH",
-                        "DROPPED",
-                        "ROLES",
-                        "SITE",
-                        "FABRIC",
-                        "PODS",
-                        "SINCE",
-                        "LAST SEEN",
-                        "PROBLEM");
-        nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
-        for (var node : status.nodes()) {
-            var check = health.get(node.name());
-            nodes.row(
-                    node.name(),
-                    check == null
-                            ? node.health() == null ? "" : node.health().state()
-                            : check.state(),
-                    check == null ? "" : Objects.toString(check.dropped(), ""),
-                    String.join(",", node.roles()),
-                    node.site().isEmpty() ? node.name() : node.site(),
-                    Objects.toString(node.fabricAddress(), ""),
-                    String.join(",", node.podCidrs()),
-                    Terminal.time(node.since()),
-                    Terminal.time(node.lastSeen()),
-                    node.problem() == null && check != null && !check.isOffline()
-                            ? check.queryFailure()
-                            : Objects.toString(node.problem(), ""));
-        }
-        return nodes;
+  /** Returns the purpose of a tunnel without pod traffic, or the details from its two nodes. */
+  static String detail(FabricStatus.Tunnel tunnel) {
+    if (tunnel.backbone()) {
+      return "control backbone";
     }
-
-    /** Returns the purpose of a tunnel without pod traffic, or the details from its two nodes. */
-    static String detail(FabricStatus.Tunnel tunnel) {
-        if (tunnel.backbone()) {
-            return "control backbone";
-        }
-        return tunnel.ends().stream()
-                .map(end -> end.detail())
-                .filter(detail -> !detail.isEmpty())
-                .distinct()
-                .collect(Collectors.joining(" / "));
-    }
+    return tunnel.ends().stream()
+        .map(end -> end.detail())
+        .filter(detail -> !detail.isEmpty())
+        .distinct()
+        .collect(Collectors.joining(" / "));
+  }
 }

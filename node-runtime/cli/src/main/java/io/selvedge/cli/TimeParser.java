@@ -25,94 +25,93 @@ import java.util.regex.Pattern;
  * now such as {@code 10m} or {@code 2h30m}.
  */
 final class TimeParser {
-    private static final Pattern AGO = Pattern.compile("((\\d+)([smhdw]))+( ago)?");
-    private final ZonedDateTime now;
+  private static final Pattern AGO = Pattern.compile("((\\d+)([smhdw]))+( ago)?");
+  private final ZonedDateTime now;
 
-    TimeParser(ZonedDateTime now) {
-        this.now = now;
+  TimeParser(ZonedDateTime now) {
+    this.now = now;
+  }
+
+  static TimeParser fromNow() {
+    return new TimeParser(ZonedDateTime.now(ZoneId.systemDefault()));
+  }
+
+  /**
+   * Parses a point in time.
+   *
+   * @throws IllegalArgumentException if the text is invalid; the message lists the accepted formats
+   */
+  Instant parse(String text) {
+    var input = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
+    return firstMatch(
+            input,
+            this::parseRelative,
+            this::day,
+            form(written -> OffsetDateTime.parse(written).toInstant()),
+            form(written -> local(LocalDateTime.parse(written.replace(' ', 't')))),
+            form(written -> local(LocalDate.parse(written).atStartOfDay())),
+            form(written -> local(now.toLocalDate().atTime(LocalTime.parse(written)))))
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ("invalid time '%s': use a format such as"
+                        + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
+                        + " yesterday 14:00, 10m or now")
+                    .formatted(text)));
+  }
+
+  private Optional<Instant> parseRelative(String input) {
+    if (input.equals("now")) {
+      return Optional.of(now.toInstant());
     }
-
-    static TimeParser fromNow() {
-        return new TimeParser(ZonedDateTime.now(ZoneId.systemDefault()));
+    if (!AGO.matcher(input).matches()) {
+      return Optional.empty();
     }
-
-    /**
-     * Parses a point in time.
-     *
-     * @throws IllegalArgumentException if the text is invalid; the message lists the accepted
-     *     formats
-     */
-    Instant parse(String text) {
-        var input = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
-        return firstMatch(
-                        input,
-                        this::parseRelative,
-                        this::day,
-                        form(written -> OffsetDateTime.parse(written).toInstant()),
-                        form(written -> local(LocalDateTime.parse(written.replace(' ', 't')))),
-                        form(written -> local(LocalDate.parse(written).atStartOfDay())),
-                        form(written -> local(now.toLocalDate().atTime(LocalTime.parse(written)))))
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                ("invalid time '%s': use a format such as"
-                                                + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
-                                                + " yesterday 14:00, 10m or now")
-                                        .formatted(text)));
+    try {
+      return Optional.of(now.toInstant().minus(DurationArgument.sum(input)));
+    } catch (ArithmeticException | NumberFormatException | DateTimeException tooLong) {
+      return Optional.empty();
     }
+  }
 
-    private Optional<Instant> parseRelative(String input) {
-        if (input.equals("now")) {
-            return Optional.of(now.toInstant());
-        }
-        if (!AGO.matcher(input).matches()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(now.toInstant().minus(DurationArgument.sum(input)));
-        } catch (ArithmeticException | NumberFormatException | DateTimeException tooLong) {
-            return Optional.empty();
-        }
-    }
-
-    private Optional<Instant> day(String input) {
-        var words = input.split(" ", 2);
-        var day =
-                switch (words[0]) {
-                    case "today" -> now.toLocalDate();
-                    case "yesterday" -> now.toLocalDate().minusDays(1);
-                    default -> null;
-                };
-        if (day == null) {
-            return Optional.empty();
-        }
-        return words.length == 1
-                ? Optional.of(local(day.atStartOfDay()))
-                : form(time -> local(day.atTime(LocalTime.parse(time)))).apply(words[1]);
-    }
-
-    private Instant local(LocalDateTime moment) {
-        return moment.atZone(now.getZone()).toInstant();
-    }
-
-    @SafeVarargs
-    private static Optional<Instant> firstMatch(
-            String input, Function<String, Optional<Instant>>... forms) {
-        for (var form : forms) {
-            var moment = form.apply(input);
-            if (moment.isPresent()) {
-                return moment;
-            }
-        }
-        return Optional.empty();
-    }
-
-    private static Function<String, Optional<Instant>> form(Function<String, Instant> parse) {
-        return written -> {
-            try {
-                return Optional.of(parse.apply(written));
-            } catch (DateTimeParseException other) {
-                return Optional.empty();
-            }
+  private Optional<Instant> day(String input) {
+    var words = input.split(" ", 2);
+    var day =
+        switch (words[0]) {
+          case "today" -> now.toLocalDate();
+          case "yesterday" -> now.toLocalDate().minusDays(1);
+          default -> null;
         };
+    if (day == null) {
+      return Optional.empty();
     }
+    return words.length == 1
+        ? Optional.of(local(day.atStartOfDay()))
+        : form(time -> local(day.atTime(LocalTime.parse(time)))).apply(words[1]);
+  }
+
+  private Instant local(LocalDateTime moment) {
+    return moment.atZone(now.getZone()).toInstant();
+  }
+
+  @SafeVarargs
+  private static Optional<Instant> firstMatch(
+      String input, Function<String, Optional<Instant>>... forms) {
+    for (var form : forms) {
+      var moment = form.apply(input);
+      if (moment.isPresent()) {
+        return moment;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Function<String, Optional<Instant>> form(Function<String, Instant> parse) {
+    return written -> {
+      try {
+        return Optional.of(parse.apply(written));
+      } catch (DateTimeParseException other) {
+        return Optional.empty();
+      }
+    };
+  }
 }

@@ -39,312 +39,301 @@ import picocli.CommandLine;
 
 /** Tests the commands that query the authority through the socket of a cloud node. */
 class AuthorityCommandsTest {
-    @TempDir private Path directory;
-    private final SampleAuditHistory history = new SampleAuditHistory();
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
-    private Function<String[], CommandLine> commandLine = Selvedge::commandLine;
-    private LineServer socket;
+  @TempDir private Path directory;
+  private final SampleAuditHistory history = new SampleAuditHistory();
+  private final StringWriter out = new StringWriter();
+  private final StringWriter err = new StringWriter();
+  private Function<String[], CommandLine> commandLine = Selvedge::commandLine;
+  private LineServer socket;
 
-    @BeforeEach
-    void open() throws IOException {
-        open(
-                new AuditApi(
-                        history.trail(),
-                        InstantSource.fixed(SampleAuditHistory.END),
-                        SampleAuditHistory::liveStatus,
-                        SampleAuditHistory::diagnosticsReply));
+  @BeforeEach
+  void open() throws IOException {
+    open(
+        new AuditApi(
+            history.trail(),
+            InstantSource.fixed(SampleAuditHistory.END),
+            SampleAuditHistory::liveStatus,
+            SampleAuditHistory::diagnosticsReply));
+  }
+
+  private void open(AuditApi api) throws IOException {
+    socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(api::line));
+  }
+
+  @AfterEach
+  void close() {
+    socket.close();
+  }
+
+  @Test
+  void historyWarnsOnlyIfEntriesHaveExpired() throws IOException {
+    assertThat(run("history", "edge1", "edge2")).isZero();
+    assertThat(err.toString()).isEmpty();
+
+    socket.close();
+    var answer =
+        "{\"status\":200,\"body\":{\"entries\":[],\"expiredUntil\":\"2025-06-15T12:00:00Z\"}}";
+    socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(_ -> answer));
+
+    assertThat(run("history", "edge1", "edge2")).isZero();
+    assertThat(err.toString()).contains("the history is incomplete", "2025-06-1");
+  }
+
+  @Test
+  void historyPrintsTableOfEventsAndCauses() {
+    assertThat(run("history", "edge1", "edge2")).isZero();
+    assertThat(out.toString().lines().toList())
+        .hasSize(3)
+        .first()
+        .asString()
+        .matches("TIME +BY +EVENT +MESSAGE +CAUSE");
+    assertThat(out.toString())
+        .contains("established", "the tunnel is up: direct")
+        .contains("edge1  established")
+        .doesNotContain("@1.3");
+    assertThat(run("history", "edge1:edge2", "-o", "wide")).isZero();
+    assertThat(out.toString()).contains("planned (Community beijing/community:line@1.3)");
+  }
+
+  @Test
+  void historyFiltersByTimeAndPrintsJson() throws IOException {
+    var since = SampleAuditHistory.START.plusSeconds(90).toString();
+    assertThat(run("history", "edge1|edge2", "--since", since, "-o", "json")).isZero();
+    assertThat(JSON.std.mapFrom(out.toString()).get("entries"))
+        .asInstanceOf(org.assertj.core.api.InstanceOfAssertFactories.LIST)
+        .hasSize(1);
+  }
+
+  @Test
+  void historySuggestsSimilarNamesForUnknownName() {
+    assertThat(run("history", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
+    assertThat(err.toString())
+        .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
+    err.getBuffer().setLength(0);
+    assertThat(run("history", "edge2", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
+    assertThat(err.toString())
+        .as("the error identifies which of the two names is unknown")
+        .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
+  }
+
+  @Test
+  void statusAndTopologyShowStateAtRequestedTime() {
+    assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString())).isZero();
+    assertThat(out.toString())
+        .contains("as of ", "edge1", "plant-a", "planned")
+        .doesNotContain("established");
+    out.getBuffer().setLength(0);
+    assertThat(run("topology")).isZero();
+    assertThat(out.toString()).contains("established").containsPattern("plant-a +edge1");
+  }
+
+  @Test
+  void statusAndTopologyShowPastOutageInEveryFormat() {
+    history.blockTraffic("<FORWARD> \"drops\"");
+    var at = SampleAuditHistory.START.plusSeconds(270).toString();
+    var since = Terminal.time(SampleAuditHistory.START.plusSeconds(240));
+    var until = Terminal.time(SampleAuditHistory.START.plusSeconds(300));
+    for (var command : List.of("status", "topology")) {
+      out.getBuffer().setLength(0);
+      assertThat(run(command, "--at", at)).isZero();
+      assertThat(out.toString())
+          .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
+          .containsPattern("edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
     }
 
-    private void open(AuditApi api) throws IOException {
-        socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(api::line));
+    assertThat(run("topology", "--at", at, "--dot")).isZero();
+    assertThat(out.toString())
+        .contains("\"edge1\" [color=\"#c62828\", xlabel=\"down\"", "until " + until + ": <FORWARD>")
+        .contains("\"edge1\" -- \"edge2\" [color=\"#c62828\"", "\\\"drops\\\"");
+  }
+
+  @Test
+  void statusListsManifestErrorsFirst() {
+    assertThat(run("status")).isZero();
+    assertThat(out.toString())
+        .contains("\n! a.yaml:1:1: is wrong; fix it\n! edge3 did not respond\nNODE");
+  }
+
+  @Test
+  void statusShowsHealthOnlyForCurrentTime() {
+    assertThat(run("status")).isZero();
+    assertThat(out.toString())
+        .containsPattern("NODE +HEALTH ")
+        .containsPattern("edge1 +healthy ")
+        .containsPattern("edge2 +degraded +4711 ")
+        .contains("! not all nodes report healthy tunnels; for details, run: selvedge doctor\n");
+    out.getBuffer().setLength(0);
+    assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString())).isZero();
+    assertThat(out.toString())
+        .as("no health was recorded at that time, so its columns are omitted")
+        .contains("NODE ")
+        .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
+  }
+
+  /** After a restore, an empty table would wrongly suggest that all data is lost. */
+  @Test
+  void statusShowsTheLocalNodeIfItHasNoAuthority() throws IOException {
+    var status =
+        new NodeStatusBuilder(
+                "edge7",
+                new StatusRegistry(),
+                new DriverOperationCounter(),
+                () -> Duration.ZERO,
+                () -> null,
+                () -> new EspSelection(EspBackend.AUTO, null),
+                Map::of)
+            .json();
+    var error = "{\"error\":\"this node does not run the authority\"}";
+    socket.close();
+    socket =
+        LineServer.open(
+            directory.resolve("node.sock"),
+            LineServer.Handler.of(line -> line.equals("status") ? status : error));
+
+    assertThat(run("status")).isZero();
+    assertThat(out.toString()).containsPattern("NODE +HEALTH.*\nedge7 ");
+    assertThat(run("status", "--at", "10m")).isEqualTo(ExitCode.REFUSED.code());
+  }
+
+  @Test
+  void failsInsteadOfShowingEmptyFabricWhileHistoryLoads() throws IOException {
+    socket.close();
+    var api =
+        new AuditApi(
+            new MemoryAuditTrail(),
+            InstantSource.fixed(SampleAuditHistory.END),
+            () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
+            SampleAuditHistory::diagnosticsReply);
+    open(api);
+    var wait = Duration.ofMillis(10);
+    var commands = Map.of("status", new StatusCommand(wait), "topology", new TopologyCommand(wait));
+    var subcommands =
+        new LazySubcommands(
+            List.copyOf(commands.keySet()), name -> Objects.requireNonNull(commands.get(name)));
+    commandLine = args -> NodeMain.commandLine(subcommands, args);
+    for (var command : commands.keySet()) {
+      err.getBuffer().setLength(0);
+      assertThat(run(command)).isEqualTo(ExitCode.UNREACHABLE.code());
+      assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
     }
+  }
 
-    @AfterEach
-    void close() {
-        socket.close();
+  @Test
+  void statusShowsWhenNodesWereLastSeen() {
+    assertThat(run("status")).isZero();
+    assertThat(out.toString())
+        .contains("LAST SEEN")
+        .containsPattern("edge1 .*" + Terminal.time(SampleAuditHistory.END.minusSeconds(60)));
+  }
+
+  @Test
+  void rejectsInvalidTimeWithOneLineError() {
+    assertThat(run("status", "--at", "soon")).isEqualTo(ExitCode.USAGE.code());
+    assertThat(err.toString()).contains("invalid time 'soon'").hasLineCount(1);
+  }
+
+  @Test
+  void reportsUnreachableNode() {
+    assertThat(execute("status", "--socket", directory.resolve("none").toString()))
+        .isEqualTo(ExitCode.UNREACHABLE.code());
+    assertThat(err.toString()).contains("check that the node agent is running").hasLineCount(1);
+  }
+
+  @Test
+  void historyFollowPrintsNewEvents() throws InterruptedException {
+    var following = Thread.ofVirtual().start(() -> run("history", "edge1", "edge2", "-f"));
+    await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("established"));
+    history.loseTunnel();
+    await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("lost"));
+    following.interrupt();
+    following.join();
+    assertThat(out.toString().lines()).hasSize(4);
+  }
+
+  @Test
+  void whyNotShowsFirstBrokenLinkAndFix() {
+    assertThat(run("why-not", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
+    assertThat(out.toString())
+        .isEqualTo(
+            """
+            the path from edge1 to edge2 fails the path check: no path for 12 s
+              - check that the node is running
+              - edge2 did not respond
+            """);
+  }
+
+  /** A script would interpret exit code 0 as a verified path. */
+  @Test
+  void exitsAsUnreachableWhenOneEndIsUnresponsive() {
+    for (var option : List.of("--explain=false", "--explain")) {
+      assertThat(run("why-not", "edge1", "edge3", option))
+          .as(option)
+          .isEqualTo(ExitCode.UNREACHABLE.code());
     }
+    assertThat(out.toString()).startsWith("cannot determine what is wrong");
+  }
 
-    @Test
-    void historyWarnsOnlyIfEntriesHaveExpired() throws IOException {
-        assertThat(run("history", "edge1", "edge2")).isZero();
-        assertThat(err.toString()).isEmpty();
+  @Test
+  void explainShowsAllLinksInBothDirections() {
+    assertThat(run("why-not", "edge1", "edge2", "--explain")).isEqualTo(ExitCode.FAILED.code());
+    assertThat(out.toString())
+        .containsPattern("edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
+        .contains(
+            "  - path: check that the node is running",
+            "\n\nedge2 to edge1\n! edge2 did not respond");
+  }
 
-        socket.close();
-        var answer =
-                "{\"status\":200,\"body\":{\"entries\":[],\"expiredUntil\":\"2025-06-15T12:00:00Z\"}}";
-        socket =
-                LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(_ -> answer));
+  @Test
+  void doctorListsProblems() {
+    assertThat(run("doctor")).isEqualTo(ExitCode.FAILED.code());
+    assertThat(out.toString())
+        .isEqualTo(
+            """
+            NODE   HEALTH    TUNNELS         RECORDS
+            edge1  healthy   2 of 2 healthy  synced
+            edge2  degraded  1 of 2 healthy  outdated
+            edge3  unknown
+            - edge1: traffic to edge3 is relayed
+            ! edge2: the node has not applied the latest records yet; this is normal for a few seconds after a change
+            ! edge2: cni: no such directory
+            ! edge3 did not respond
+            1 of 3 nodes are healthy
+            """);
+  }
 
-        assertThat(run("history", "edge1", "edge2")).isZero();
-        assertThat(err.toString()).contains("the history is incomplete", "2025-06-1");
-    }
-
-    @Test
-    void historyPrintsTableOfEventsAndCauses() {
-        assertThat(run("history", "edge1", "edge2")).isZero();
-        assertThat(out.toString().lines().toList())
-                .hasSize(3)
-                .first()
-                .asString()
-                .matches("TIME +BY +EVENT +MESSAGE +CAUSE");
-        assertThat(out.toString())
-                .contains("established", "the tunnel is up: direct")
-                .contains("edge1  established")
-                .doesNotContain("@1.3");
-        assertThat(run("history", "edge1:edge2", "-o", "wide")).isZero();
-        assertThat(out.toString()).contains("planned (Community beijing/community:line@1.3)");
-    }
-
-    @Test
-    void historyFiltersByTimeAndPrintsJson() throws IOException {
-        var since = SampleAuditHistory.START.plusSeconds(90).toString();
-        assertThat(run("history", "edge1|edge2", "--since", since, "-o", "json")).isZero();
-        assertThat(JSON.std.mapFrom(out.toString()).get("entries"))
-                .asInstanceOf(org.assertj.core.api.InstanceOfAssertFactories.LIST)
-                .hasSize(1);
-    }
-
-    @Test
-    void historySuggestsSimilarNamesForUnknownName() {
-        assertThat(run("history", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
-        assertThat(err.toString())
-                .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
-        err.getBuffer().setLength(0);
-        assertThat(run("history", "edge2", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
-        assertThat(err.toString())
-                .as("the error identifies which of the two names is unknown")
-                .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
-    }
-
-    @Test
-    void statusAndTopologyShowStateAtRequestedTime() {
-        assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
-                .isZero();
-        assertThat(out.toString())
-                .contains("as of ", "edge1", "plant-a", "planned")
-                .doesNotContain("established");
-        out.getBuffer().setLength(0);
-        assertThat(run("topology")).isZero();
-        assertThat(out.toString()).contains("established").containsPattern("plant-a +edge1");
-    }
-
-    @Test
-    void statusAndTopologyShowPastOutageInEveryFormat() {
-        history.blockTraffic("<FORWARD> \"drops\"");
-        var at = SampleAuditHistory.START.plusSeconds(270).toString();
-        var since = Terminal.time(SampleAuditHistory.START.plusSeconds(240));
-        var until = Terminal.time(SampleAuditHistory.START.plusSeconds(300));
-        for (var command : List.of("status", "topology")) {
-            out.getBuffer().setLength(0);
-            assertThat(run(command, "--at", at)).isZero();
-            assertThat(out.toString())
-                    .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
-                    .containsPattern(
-                            "edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
-        }
-
-        assertThat(run("topology", "--at", at, "--dot")).isZero();
-        assertThat(out.toString())
-                .contains(
-                        "\"edge1\" [color=\"#c62828\", xlabel=\"down\"",
-                        "until " + until + ": <FORWARD>")
-                .contains("\"edge1\" -- \"edge2\" [color=\"#c62828\"", "\\\"drops\\\"");
-    }
-
-    @Test
-    void statusListsManifestErrorsFirst() {
-        assertThat(run("status")).isZero();
-        assertThat(out.toString())
-                .contains("\n! a.yaml:1:1: is wrong; fix it\n! edge3 did not respond\nNODE");
-    }
-
-    @Test
-    void statusShowsHealthOnlyForCurrentTime() {
-        assertThat(run("status")).isZero();
-        assertThat(out.toString())
-                .containsPattern("NODE +HEALTH ")
-                .containsPattern("edge1 +healthy ")
-                .containsPattern("edge2 +degraded +4711 ")
-                .contains(
-                        "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n");
-        out.getBuffer().setLength(0);
-        assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
-                .isZero();
-        assertThat(out.toString())
-                .as("no health was recorded at that time, so its columns are omitted")
-                .contains("NODE ")
-                .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
-    }
-
-    /** After a restore, an empty table would wrongly suggest that all data is lost. */
-    @Test
-    void statusShowsTheLocalNodeIfItHasNoAuthority() throws IOException {
-        var status =
-                new NodeStatusBuilder(
-                                "edge7",
-                                new StatusRegistry(),
-                                new DriverOperationCounter(),
-                                () -> Duration.ZERO,
-                                () -> null,
-                                () -> new EspSelection(EspBackend.AUTO, null),
-                                Map::of)
-                        .json();
-        var error = "{\"error\":\"this node does not run the authority\"}";
-        socket.close();
-        socket =
-                LineServer.open(
-                        directory.resolve("node.sock"),
-                        LineServer.Handler.of(line -> line.equals("status") ? status : error));
-
-        assertThat(run("status")).isZero();
-        assertThat(out.toString()).containsPattern("NODE +HEALTH.*\nedge7 ");
-        assertThat(run("status", "--at", "10m")).isEqualTo(ExitCode.REFUSED.code());
-    }
-
-    @Test
-    void failsInsteadOfShowingEmptyFabricWhileHistoryLoads() throws IOException {
-        socket.close();
-        var api =
-                new AuditApi(
-                        new MemoryAuditTrail(),
-                        InstantSource.fixed(SampleAuditHistory.END),
-                        () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
-                        SampleAuditHistory::diagnosticsReply);
-        open(api);
-        var wait = Duration.ofMillis(10);
-        var commands =
-                Map.of("status", new StatusCommand(wait), "topology", new TopologyCommand(wait));
-        var subcommands =
-                new LazySubcommands(
-                        List.copyOf(commands.keySet()),
-                        name -> Objects.requireNonNull(commands.get(name)));
-        commandLine = args -> NodeMain.commandLine(subcommands, args);
-        for (var command : commands.keySet()) {
-            err.getBuffer().setLength(0);
-            assertThat(run(command)).isEqualTo(ExitCode.UNREACHABLE.code());
-            assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
-        }
-    }
-
-    @Test
-    void statusShowsWhenNodesWereLastSeen() {
-        assertThat(run("status")).isZero();
-        assertThat(out.toString())
-                .contains("LAST SEEN")
-                .containsPattern(
-                        "edge1 .*" + Terminal.time(SampleAuditHistory.END.minusSeconds(60)));
-    }
-
-    @Test
-    void rejectsInvalidTimeWithOneLineError() {
-        assertThat(run("status", "--at", "soon")).isEqualTo(ExitCode.USAGE.code());
-        assertThat(err.toString()).contains("invalid time 'soon'").hasLineCount(1);
-    }
-
-    @Test
-    void reportsUnreachableNode() {
-        assertThat(execute("status", "--socket", directory.resolve("none").toString()))
-                .isEqualTo(ExitCode.UNREACHABLE.code());
-        assertThat(err.toString()).contains("check that the node agent is running").hasLineCount(1);
-    }
-
-    @Test
-    void historyFollowPrintsNewEvents() throws InterruptedException {
-        var following = Thread.ofVirtual().start(() -> run("history", "edge1", "edge2", "-f"));
-        await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("established"));
-        history.loseTunnel();
-        await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("lost"));
-        following.interrupt();
-        following.join();
-        assertThat(out.toString().lines()).hasSize(4);
-    }
-
-    @Test
-    void whyNotShowsFirstBrokenLinkAndFix() {
-        assertThat(run("why-not", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
-        assertThat(out.toString())
-                .isEqualTo(
-                        """
-                        the path from edge1 to edge2 fails the path check: no path for 12 s
-                          - check that the node is running
-                          - edge2 did not respond
-                        """);
-    }
-
-    /** A script would interpret exit code 0 as a verified path. */
-    @Test
-    void exitsAsUnreachableWhenOneEndIsUnresponsive() {
-        for (var option : List.of("--explain=false", "--explain")) {
-            assertThat(run("why-not", "edge1", "edge3", option))
-                    .as(option)
-                    .isEqualTo(ExitCode.UNREACHABLE.code());
-        }
-        assertThat(out.toString()).startsWith("cannot determine what is wrong");
-    }
-
-    @Test
-    void explainShowsAllLinksInBothDirections() {
-        assertThat(run("why-not", "edge1", "edge2", "--explain")).isEqualTo(ExitCode.FAILED.code());
-        assertThat(out.toString())
-                .containsPattern(
-                        "edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
-                .contains(
-                        "  - path: check that the node is running",
-                        "\n\nedge2 to edge1\n! edge2 did not respond");
-    }
-
-    @Test
-    void doctorListsProblems() {
-        assertThat(run("doctor")).isEqualTo(ExitCode.FAILED.code());
-        assertThat(out.toString())
-                .isEqualTo(
-                        """
-                        NODE   HEALTH    TUNNELS         RECORDS
-                        edge1  healthy   2 of 2 healthy  synced
-                        edge2  degraded  1 of 2 healthy  outdated
-                        edge3  unknown
-                        - edge1: traffic to edge3 is relayed
-                        ! edge2: the node has not applied the latest records yet; this is normal for a few seconds after a change
-                        ! edge2: cni: no such directory
-                        ! edge3 did not respond
-                        1 of 3 nodes are healthy
-                        """);
-    }
-
-    @Test
-    void convergenceListsOutdatedNodes() {
-        assertThat(run("convergence")).isEqualTo(ExitCode.FAILED.code());
-        assertThat(out.toString())
-                .isEqualTo(
+  @Test
+  void convergenceListsOutdatedNodes() {
+    assertThat(run("convergence")).isEqualTo(ExitCode.FAILED.code());
+    assertThat(out.toString())
+        .isEqualTo(
 """
 OUTDATED NODE  REASON
 edge2          edge2 did not respond
 1 of 2 nodes have applied the latest records
 """);
-    }
+  }
 
-    @Test
-    void pingShowsReplyCountAndRoundTripTimes() {
-        assertThat(run("ping", "edge1", "edge2", "-c", "3")).isZero();
-        assertThat(out.toString())
-                .isEqualTo(
-                        "edge1 to edge2 (10.244.2.254): 2 of 3 pings answered, round trip 12.50 to 17.50 ms,"
-                                + " average 15.00 ms\n");
-    }
+  @Test
+  void pingShowsReplyCountAndRoundTripTimes() {
+    assertThat(run("ping", "edge1", "edge2", "-c", "3")).isZero();
+    assertThat(out.toString())
+        .isEqualTo(
+            "edge1 to edge2 (10.244.2.254): 2 of 3 pings answered, round trip 12.50 to 17.50 ms,"
+                + " average 15.00 ms\n");
+  }
 
-    private int run(String... args) {
-        var all = new ArrayList<>(List.of(args));
-        all.add("--socket");
-        all.add(directory.resolve("node.sock").toString());
-        return execute(all.toArray(String[]::new));
-    }
+  private int run(String... args) {
+    var all = new ArrayList<>(List.of(args));
+    all.add("--socket");
+    all.add(directory.resolve("node.sock").toString());
+    return execute(all.toArray(String[]::new));
+  }
 
-    private int execute(String... args) {
-        return commandLine
-                .apply(args)
-                .setOut(new PrintWriter(out))
-                .setErr(new PrintWriter(err))
-                .execute(args);
-    }
+  private int execute(String... args) {
+    return commandLine
+        .apply(args)
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(err))
+        .execute(args);
+  }
 }

@@ -13,47 +13,47 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class DescribeCommandTest {
-    @Test
-    void omitsDeclarationsOfANodeThatRepeatThePreviousOne() {
-        var entries =
-                Stream.of(
-                                "declared a",
-                                "published p",
-                                "reported r",
-                                "declared a",
-                                "declared b",
-                                "removed x",
-                                "declared b")
-                        .map(line -> line.split(" ", 2))
-                        .map(it ->
-                                new HistoryReply.Entry(
-                                        EntityKind.NODE,
-                                        "",
-                                        "",
-                                        0,
-                                        it[0],
-                                        it[1],
-                                        Instant.EPOCH,
-                                        "",
-                                        null,
-                                        Instant.EPOCH,
-                                        null,
-                                        null,
-                                        null,
-                                        Map.of()))
-                        .toList();
+  @Test
+  void omitsDeclarationsOfANodeThatRepeatThePreviousOne() {
+    var entries =
+        Stream.of(
+                "declared a",
+                "published p",
+                "reported r",
+                "declared a",
+                "declared b",
+                "removed x",
+                "declared b")
+            .map(line -> line.split(" ", 2))
+            .map(it ->
+                new HistoryReply.Entry(
+                    EntityKind.NODE,
+                    "",
+                    "",
+                    0,
+                    it[0],
+                    it[1],
+                    Instant.EPOCH,
+                    "",
+                    null,
+                    Instant.EPOCH,
+                    null,
+                    null,
+                    null,
+                    Map.of()))
+            .toList();
 
-        assertThat(DescribeCommand.latestEvents(entries, true))
-                .extracting(HistoryReply.Entry::message)
-                .containsExactly("a", "r", "b", "x", "b");
-        assertThat(DescribeCommand.latestEvents(entries, false)).hasSize(6);
-    }
+    assertThat(DescribeCommand.latestEvents(entries, true))
+        .extracting(HistoryReply.Entry::message)
+        .containsExactly("a", "r", "b", "x", "b");
+    assertThat(DescribeCommand.latestEvents(entries, false)).hasSize(6);
+  }
 
-    @Test
-    void selectsASharedCommunityByTheNameThatGetPrints() {
-        var selector = ObjectSelector.parse(List.of("community/beijing/line"), null).getFirst();
+  @Test
+  void selectsASharedCommunityByTheNameThatGetPrints() {
+    var selector = ObjectSelector.parse(List.of("community/beijing/line"), null).getFirst();
 
-        assertThat(selector.matches("Community", "beijing/line")).isTrue();
-        assertThat(selector.matches("Community", "line")).isFalse();
-    }
+    assertThat(selector.matches("Community", "beijing/line")).isTrue();
+    assertThat(selector.matches("Community", "line")).isFalse();
+  }
 }

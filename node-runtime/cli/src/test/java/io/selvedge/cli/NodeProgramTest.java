@@ -25,132 +25,132 @@ import org.junit.jupiter.api.io.TempDir;
  * options.
  */
 class NodeProgramTest {
-    private static final String DIST = "selvedge.dist";
+  private static final String DIST = "selvedge.dist";
 
-    @TempDir private static Path home;
-    private static DemoCloudNode demo;
-    private static Path dist;
+  @TempDir private static Path home;
+  private static DemoCloudNode demo;
+  private static Path dist;
 
-    @TempDir private Path directory;
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
+  @TempDir private Path directory;
+  private final StringWriter out = new StringWriter();
+  private final StringWriter err = new StringWriter();
 
-    @BeforeAll
-    static void build() throws IOException {
-        demo = DemoCloudNode.create(home.resolve("machine"));
-        dist = Files.createDirectory(home.resolve("dist"));
-        for (var file : List.of("cloud.jar", "node.jvmoptions", "cloud.jvmoptions")) {
-            Files.createFile(dist.resolve(file));
-        }
-        var manifest = new Manifest();
-        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, "io.selvedge.AnyMain");
-        new JarOutputStream(Files.newOutputStream(dist.resolve("edge.jar")), manifest).close();
-        System.setProperty(DIST, dist.toString());
+  @BeforeAll
+  static void build() throws IOException {
+    demo = DemoCloudNode.create(home.resolve("machine"));
+    dist = Files.createDirectory(home.resolve("dist"));
+    for (var file : List.of("cloud.jar", "node.jvmoptions", "cloud.jvmoptions")) {
+      Files.createFile(dist.resolve(file));
     }
+    var manifest = new Manifest();
+    manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+    manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, "io.selvedge.AnyMain");
+    new JarOutputStream(Files.newOutputStream(dist.resolve("edge.jar")), manifest).close();
+    System.setProperty(DIST, dist.toString());
+  }
 
-    @AfterAll
-    static void clearDistProperty() {
-        System.clearProperty(DIST);
+  @AfterAll
+  static void clearDistProperty() {
+    System.clearProperty(DIST);
+  }
+
+  @Test
+  void installedCloudNodeUsesCloudJarAndOptions() throws IOException {
+    assertThat(installedCommand(demo.config()))
+        .isEqualTo(printedCommand(demo.config()))
+        .contains("-cp %1$s/edge.jar:%1$s/cloud.jar ".formatted(dist))
+        .contains(" @%s/cloud.jvmoptions ".formatted(dist));
+  }
+
+  @Test
+  void installedEdgeUsesOnlyEdgeJar() throws IOException {
+    var config = demo.directory().resolve("edge1.conf");
+    Files.writeString(config, Files.readString(demo.config()).replace("cloud1", "edge1"));
+    assertThat(installedCommand(config))
+        .isEqualTo(printedCommand(config))
+        .contains("-cp %s/edge.jar io.selvedge.AnyMain node ".formatted(dist))
+        .doesNotContain("cloud");
+  }
+
+  @Test
+  void installsNothingWhenJarIsMissing() throws IOException {
+    var jar = dist.resolve("cloud.jar");
+    Files.delete(jar);
+    try {
+      assertThat(install(demo.config())).isEqualTo(1);
+      assertThat(err.toString()).contains(jar + " is missing");
+      assertThat(directory.resolve("etc")).doesNotExist();
+    } finally {
+      Files.createFile(jar);
     }
+  }
 
-    @Test
-    void installedCloudNodeUsesCloudJarAndOptions() throws IOException {
-        assertThat(installedCommand(demo.config()))
-                .isEqualTo(printedCommand(demo.config()))
-                .contains("-cp %1$s/edge.jar:%1$s/cloud.jar ".formatted(dist))
-                .contains(" @%s/cloud.jvmoptions ".formatted(dist));
+  /** Runs the launcher in a checkout in which a shell script replaces the {@code java} binary. */
+  @Test
+  void launcherRunsThePrintedCommand() throws IOException, InterruptedException {
+    var launcher = directory.resolve("selvedge");
+    Files.copy(Path.of("../../selvedge"), launcher);
+    Files.createDirectories(directory.resolve("target/dist"));
+    Files.createFile(directory.resolve("target/dist/stamp"));
+    Files.createDirectories(directory.resolve("jdk/lib/server"));
+    Files.createFile(directory.resolve("jdk/lib/server/libjvm.so"));
+    Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
+    script("jdk/bin/javac", "");
+    script("jdk/bin/java", "case \"$*\" in *--print) printf 'echo\\nas\\nprinted\\n';; esac");
+    script("bin/dpkg-query", "echo installed");
+
+    var builder =
+        new ProcessBuilder(
+            "bash", launcher.toString(), "node", "--config", "/etc/selvedge/node.conf");
+    builder.environment().put("JAVA_HOME", directory.resolve("jdk").toString());
+    builder
+        .environment()
+        .merge("PATH", directory.resolve("bin") + ":", (path, prefix) -> prefix + path);
+    var process = builder.redirectError(directory.resolve("err").toFile()).start();
+    var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(Files.readString(directory.resolve("err"))).isZero();
+    assertThat(output).isEqualTo("as printed\n");
+  }
+
+  private void script(String name, String body) throws IOException {
+    var file = directory.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "#!/bin/sh\n" + body + "\n");
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+  }
+
+  /** Installs the node and returns the {@code ExecStart} command of its systemd unit. */
+  private String installedCommand(Path config) throws IOException {
+    assertThat(install(config)).as("%s", err).isZero();
+    try (var unit = Files.lines(directory.resolve("etc/systemd/system/selvedge.service"))) {
+      return unit.filter(line -> line.startsWith("ExecStart="))
+          .map(line -> line.substring("ExecStart=".length()))
+          .findFirst()
+          .orElseThrow();
     }
+  }
 
-    @Test
-    void installedEdgeUsesOnlyEdgeJar() throws IOException {
-        var config = demo.directory().resolve("edge1.conf");
-        Files.writeString(config, Files.readString(demo.config()).replace("cloud1", "edge1"));
-        assertThat(installedCommand(config))
-                .isEqualTo(printedCommand(config))
-                .contains("-cp %s/edge.jar io.selvedge.AnyMain node ".formatted(dist))
-                .doesNotContain("cloud");
-    }
+  /**
+   * Installs the node under a temporary root, in which a symlink provides the demo's directory at
+   * its original path.
+   */
+  private int install(Path config) throws IOException {
+    var link = directory.resolve(Path.of("/").relativize(demo.directory()));
+    Files.createDirectories(link.getParent());
+    Files.createSymbolicLink(link, demo.directory());
+    return run("node", "install", "--config", config.toString(), "--root", directory.toString());
+  }
 
-    @Test
-    void installsNothingWhenJarIsMissing() throws IOException {
-        var jar = dist.resolve("cloud.jar");
-        Files.delete(jar);
-        try {
-            assertThat(install(demo.config())).isEqualTo(1);
-            assertThat(err.toString()).contains(jar + " is missing");
-            assertThat(directory.resolve("etc")).doesNotExist();
-        } finally {
-            Files.createFile(jar);
-        }
-    }
+  private String printedCommand(Path config) {
+    out.getBuffer().setLength(0);
+    assertThat(run("node", "--config", config.toString(), "--print")).as("%s", err).isZero();
+    return String.join(" ", out.toString().lines().toList());
+  }
 
-    /** Runs the launcher in a checkout in which a shell script replaces the {@code java} binary. */
-    @Test
-    void launcherRunsThePrintedCommand() throws IOException, InterruptedException {
-        var launcher = directory.resolve("selvedge");
-        Files.copy(Path.of("../../selvedge"), launcher);
-        Files.createDirectories(directory.resolve("target/dist"));
-        Files.createFile(directory.resolve("target/dist/stamp"));
-        Files.createDirectories(directory.resolve("jdk/lib/server"));
-        Files.createFile(directory.resolve("jdk/lib/server/libjvm.so"));
-        Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
-        script("jdk/bin/javac", "");
-        script("jdk/bin/java", "case \"$*\" in *--print) printf 'echo\\nas\\nprinted\\n';; esac");
-        script("bin/dpkg-query", "echo installed");
-
-        var builder =
-                new ProcessBuilder(
-                        "bash", launcher.toString(), "node", "--config", "/etc/selvedge/node.conf");
-        builder.environment().put("JAVA_HOME", directory.resolve("jdk").toString());
-        builder.environment()
-                .merge("PATH", directory.resolve("bin") + ":", (path, prefix) -> prefix + path);
-        var process = builder.redirectError(directory.resolve("err").toFile()).start();
-        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(Files.readString(directory.resolve("err"))).isZero();
-        assertThat(output).isEqualTo("as printed\n");
-    }
-
-    private void script(String name, String body) throws IOException {
-        var file = directory.resolve(name);
-        Files.createDirectories(file.getParent());
-        Files.writeString(file, "#!/bin/sh\n" + body + "\n");
-        assertThat(file.toFile().setExecutable(true)).isTrue();
-    }
-
-    /** Installs the node and returns the {@code ExecStart} command of its systemd unit. */
-    private String installedCommand(Path config) throws IOException {
-        assertThat(install(config)).as("%s", err).isZero();
-        try (var unit = Files.lines(directory.resolve("etc/systemd/system/selvedge.service"))) {
-            return unit.filter(line -> line.startsWith("ExecStart="))
-                    .map(line -> line.substring("ExecStart=".length()))
-                    .findFirst()
-                    .orElseThrow();
-        }
-    }
-
-    /**
-     * Installs the node under a temporary root, in which a symlink provides the demo's directory at
-     * its original path.
-     */
-    private int install(Path config) throws IOException {
-        var link = directory.resolve(Path.of("/").relativize(demo.directory()));
-        Files.createDirectories(link.getParent());
-        Files.createSymbolicLink(link, demo.directory());
-        return run(
-                "node", "install", "--config", config.toString(), "--root", directory.toString());
-    }
-
-    private String printedCommand(Path config) {
-        out.getBuffer().setLength(0);
-        assertThat(run("node", "--config", config.toString(), "--print")).as("%s", err).isZero();
-        return String.join(" ", out.toString().lines().toList());
-    }
-
-    private int run(String... args) {
-        return Selvedge.commandLine(args)
-                .setOut(new PrintWriter(out))
-                .setErr(new PrintWriter(err))
-                .execute(args);
-    }
+  private int run(String... args) {
+    return Selvedge.commandLine(args)
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(err))
+        .execute(args);
+  }
 }

@@ -22,112 +22,113 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that diagnostic commands print one answer, also if nodes are slow or unresponsive. */
 class PartialResultsTest {
-    private static final String ANSWER =
-            """
-            {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-            "nodes":[{"node":"b","name":"b","since":"2026-01-01T00:00:00Z","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
-            "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
-            """;
-    private static final String COMPLETE_ANSWER = ANSWER.formatted("", "ok");
+  private static final String ANSWER =
+      """
+      {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
+      "nodes":[{"node":"b","name":"b","since":"2026-01-01T00:00:00Z","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
+      "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
+      """;
+  private static final String COMPLETE_ANSWER = ANSWER.formatted("", "ok");
 
-    @TempDir private Path directory;
-    private final StringWriter screen = new StringWriter();
-    private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
-    private final Queue<String> startupAnswers = new ConcurrentLinkedQueue<>();
-    private String checks = "\"node\":\"b\",";
-    private int checksUntilCurrent = Integer.MAX_VALUE;
-    private String finalAnswer = COMPLETE_ANSWER;
+  @TempDir private Path directory;
+  private final StringWriter screen = new StringWriter();
+  private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
+  private final Queue<String> startupAnswers = new ConcurrentLinkedQueue<>();
+  private String checks = "\"node\":\"b\",";
+  private int checksUntilCurrent = Integer.MAX_VALUE;
+  private String finalAnswer = COMPLETE_ANSWER;
 
-    @ParameterizedTest
-    @CsvSource({
-        "status, pending, healthy",
-        "why-not a b --explain, unknown, ' ok '",
-        "why-not a b, are incomplete, no failed check was found between"
-    })
-    void printsOnlyTheCompleteResult(String typed, String partial, String complete)
-            throws IOException {
-        assertThat(run(typed)).isZero();
-        assertThat(screensWhileWaiting).containsExactly("");
-        assertThat(screen.toString()).contains(complete).doesNotContain(partial, "waiting");
+  @ParameterizedTest
+  @CsvSource({
+    "status, pending, healthy",
+    "why-not a b --explain, unknown, ' ok '",
+    "why-not a b, are incomplete, no failed check was found between"
+  })
+  void printsOnlyTheCompleteResult(String typed, String partial, String complete)
+      throws IOException {
+    assertThat(run(typed)).isZero();
+    assertThat(screensWhileWaiting).containsExactly("");
+    assertThat(screen.toString()).contains(complete).doesNotContain(partial, "waiting");
+  }
+
+  @Test
+  void statusWaitsUntilTheChecksPass() throws IOException {
+    checksUntilCurrent = 2;
+    assertThat(run("status --wait")).isZero();
+    assertThat(screensWhileWaiting).hasSizeGreaterThan(2).containsOnly("");
+    assertThat(screen.toString()).containsOnlyOnce("as of");
+  }
+
+  @Test
+  void statusWaitsForAnAuthorityThatIsStillStarting() throws IOException {
+    checksUntilCurrent = 0;
+    startupAnswers.add("{\"status\":503,\"body\":{\"problem\":\"the journal is not open yet\"}}");
+    startupAnswers.add(
+        "{\"status\":200,\"body\":{\"at\":\"2026-01-01T00:00:00Z\",\"problems\":[{\"severity\":\"error\",\"message\":\"no"
+            + " keys\"}]}}");
+
+    assertThat(run("status --wait")).isZero();
+    assertThat(screen.toString()).containsPattern("b +healthy").doesNotContain("no keys");
+  }
+
+  @Test
+  void statusPrintsTheStateAndTheCulpritAfterTimeout() throws IOException {
+    assertThat(run("status --wait --timeout 0")).isOne();
+    assertThat(screen.toString())
+        .containsSubsequence("as of", "timed out after 0 s: the checks do not pass on b");
+    assertThat(run("status --timeout 1s")).isEqualTo(2);
+    assertThat(run("status --wait --at 1m")).isEqualTo(2);
+  }
+
+  @Test
+  void showsOtherNodesWhenOneNodeIsUnresponsive() throws IOException {
+    finalAnswer =
+        ANSWER.formatted(
+            ",{\"node\":\"c\",\"health\":\"unknown\",\"healthWithPeers\":\"unknown\",\"reason\":\"unresponsive\",\"cause\":\"did"
+                + " not respond\"}",
+            "ok");
+    assertThat(run("status")).isZero();
+    assertThat(screen.toString())
+        .containsPattern("b +healthy")
+        .contains("c did not respond", "! not all nodes");
+  }
+
+  @Test
+  void omitsPartialResultInJsonOutput() throws IOException {
+    assertThat(run("why-not a b --explain -o json")).isZero();
+    assertThat(screensWhileWaiting).containsExactly("");
+  }
+
+  @Test
+  void addsNetworkPolicyOfEachNodeToJsonStatus() throws IOException {
+    checks = "\"node\":\"b\",\"networkPolicy\":{\"state\":\"enforcing\"},";
+    assertThat(run("status -o json")).isZero();
+    assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
+        .asString()
+        .contains("name=b", "networkPolicy={state=enforcing,");
+  }
+
+  private int run(String typed) throws IOException {
+    var socket = directory.resolve("node.sock");
+    var words = (typed + " --socket " + socket).split(" ");
+    try (var _ = LineServer.open(socket, LineServer.Handler.of(this::answer))) {
+      return Selvedge.commandLine(words)
+          .setOut(new PrintWriter(screen))
+          .setErr(new PrintWriter(screen))
+          .execute(words);
     }
+  }
 
-    @Test
-    void statusWaitsUntilTheChecksPass() throws IOException {
-        checksUntilCurrent = 2;
-        assertThat(run("status --wait")).isZero();
-        assertThat(screensWhileWaiting).hasSizeGreaterThan(2).containsOnly("");
-        assertThat(screen.toString()).containsOnlyOnce("as of");
+  private String answer(String line) {
+    if (line.startsWith("GET /v1/checks") || line.startsWith("GET /v1/explain")) {
+      screensWhileWaiting.add(screen.toString());
+      if (screensWhileWaiting.size() > checksUntilCurrent) {
+        checks = "\"node\":\"b\",\"current\":true,";
+      }
+      return finalAnswer.replace("\"node\":\"b\",", checks);
     }
-
-    @Test
-    void statusWaitsForAnAuthorityThatIsStillStarting() throws IOException {
-        checksUntilCurrent = 0;
-        startupAnswers.add(
-                "{\"status\":503,\"body\":{\"problem\":\"the journal is not open yet\"}}");
-        startupAnswers.add(
-                "{\"status\":200,\"body\":{\"at\":\"2026-01-01T00:00:00Z\",\"problems\":[{\"severity\":\"error\",\"message\":\"no keys\"}]}}");
-
-        assertThat(run("status --wait")).isZero();
-        assertThat(screen.toString()).containsPattern("b +healthy").doesNotContain("no keys");
-    }
-
-    @Test
-    void statusPrintsTheStateAndTheCulpritAfterTimeout() throws IOException {
-        assertThat(run("status --wait --timeout 0")).isOne();
-        assertThat(screen.toString())
-                .containsSubsequence("as of", "timed out after 0 s: the checks do not pass on b");
-        assertThat(run("status --timeout 1s")).isEqualTo(2);
-        assertThat(run("status --wait --at 1m")).isEqualTo(2);
-    }
-
-    @Test
-    void showsOtherNodesWhenOneNodeIsUnresponsive() throws IOException {
-        finalAnswer =
-                ANSWER.formatted(
-                        ",{\"node\":\"c\",\"health\":\"unknown\",\"healthWithPeers\":\"unknown\",\"reason\":\"unresponsive\",\"cause\":\"did not respond\"}",
-                        "ok");
-        assertThat(run("status")).isZero();
-        assertThat(screen.toString())
-                .containsPattern("b +healthy")
-                .contains("c did not respond", "! not all nodes");
-    }
-
-    @Test
-    void omitsPartialResultInJsonOutput() throws IOException {
-        assertThat(run("why-not a b --explain -o json")).isZero();
-        assertThat(screensWhileWaiting).containsExactly("");
-    }
-
-    @Test
-    void addsNetworkPolicyOfEachNodeToJsonStatus() throws IOException {
-        checks = "\"node\":\"b\",\"networkPolicy\":{\"state\":\"enforcing\"},";
-        assertThat(run("status -o json")).isZero();
-        assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
-                .asString()
-                .contains("name=b", "networkPolicy={state=enforcing,");
-    }
-
-    private int run(String typed) throws IOException {
-        var socket = directory.resolve("node.sock");
-        var words = (typed + " --socket " + socket).split(" ");
-        try (var _ = LineServer.open(socket, LineServer.Handler.of(this::answer))) {
-            return Selvedge.commandLine(words)
-                    .setOut(new PrintWriter(screen))
-                    .setErr(new PrintWriter(screen))
-                    .execute(words);
-        }
-    }
-
-    private String answer(String line) {
-        if (line.startsWith("GET /v1/checks") || line.startsWith("GET /v1/explain")) {
-            screensWhileWaiting.add(screen.toString());
-            if (screensWhileWaiting.size() > checksUntilCurrent) {
-                checks = "\"node\":\"b\",\"current\":true,";
-            }
-            return finalAnswer.replace("\"node\":\"b\",", checks);
-        }
-        // The status has the recorded health of a node in place of the result of its checks.
-        return Objects.requireNonNullElse(
-                startupAnswers.poll(), COMPLETE_ANSWER.replace("\"health\":\"healthy\",", ""));
-    }
+    // The status has the recorded health of a node in place of the result of its checks.
+    return Objects.requireNonNullElse(
+        startupAnswers.poll(), COMPLETE_ANSWER.replace("\"health\":\"healthy\",", ""));
+  }
 }

@@ -58,211 +58,207 @@ import org.jspecify.annotations.Nullable;
  * both of their plans contain the tunnel between them. The authority uses its real journal.
  */
 final class RunbookFabric implements AutoCloseable {
-    private static final Instant START = Instant.parse("2026-11-23T12:00:00Z");
+  private static final Instant START = Instant.parse("2026-11-23T12:00:00Z");
 
-    /**
-     * The simulated seconds (two ticks each) that gossip needs to deliver all records to all nodes.
-     */
-    private static final int CONVERGENCE_SECONDS = 40;
+  /**
+   * The simulated seconds (two ticks each) that gossip needs to deliver all records to all nodes.
+   */
+  private static final int CONVERGENCE_SECONDS = 40;
 
-    private final SortedMap<String, RunningNode> runningNodes = new TreeMap<>();
-    private final Set<String> cutOff = new TreeSet<>();
-    private final Random random = new Random(1);
-    private long ticks;
+  private final SortedMap<String, RunningNode> runningNodes = new TreeMap<>();
+  private final Set<String> cutOff = new TreeSet<>();
+  private final Random random = new Random(1);
+  private long ticks;
 
-    /** A running node and the tunnels of its host. */
-    private static final class RunningNode {
-        final NodeSettings settings;
-        final NodeIdentity identity;
-        final FileRecordStore file;
-        final RecordReplica node;
-        private @Nullable View planned;
-        private Set<Subject> tunnels = Set.of();
+  /** A running node and the tunnels of its host. */
+  private static final class RunningNode {
+    final NodeSettings settings;
+    final NodeIdentity identity;
+    final FileRecordStore file;
+    final RecordReplica node;
+    private @Nullable View planned;
+    private Set<Subject> tunnels = Set.of();
 
-        RunningNode(Path config, Random random) throws IOException {
-            settings = NodeSettings.load(config);
-            identity = NodeIdentity.load(settings.enrollment());
-            var verifier = new RecordVerifier();
-            file = FileRecordStore.open(settings.dataDir().resolve("records"), random, verifier);
-            node =
-                    new RecordReplica(
-                            new RecordReplica.Identity(
-                                    identity.subject(), identity.signer(), identity.root()),
-                            new IndexedRecordSet(file.load().records()),
-                            new RecordVersion(1, 0),
-                            verifier,
-                            GossipSettings.DEFAULT);
-        }
-
-        /**
-         * Returns the planned peers. If the view has no fabric settings, the existing tunnels
-         * remain.
-         */
-        Set<Subject> tunnels() {
-            var view = node.view();
-            if (!Objects.equals(view, planned) && view.settings() != null) {
-                planned = view;
-                var defaults = settings.hostConfig(identity.grant().roles());
-                tunnels = Planner.plan(identity.subject(), view, defaults).peers().keySet();
-            }
-            return tunnels;
-        }
-    }
-
-    private record Packet(RunningNode from, IpAddress to, Bytes datagram) {}
-
-    void start(String name, Path config) throws IOException {
-        var running = new RunningNode(config, random);
-        runningNodes.put(name, running);
-        store(running, running.node.start(running.identity.records(), now(), random));
-    }
-
-    void stop(String name) throws IOException {
-        var running = runningNodes.remove(name);
-        if (running != null) {
-            running.file.close();
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        for (var name : List.copyOf(runningNodes.keySet())) {
-            stop(name);
-        }
+    RunningNode(Path config, Random random) throws IOException {
+      settings = NodeSettings.load(config);
+      identity = NodeIdentity.load(settings.enrollment());
+      var verifier = new RecordVerifier();
+      file = FileRecordStore.open(settings.dataDir().resolve("records"), random, verifier);
+      node =
+          new RecordReplica(
+              new RecordReplica.Identity(identity.subject(), identity.signer(), identity.root()),
+              new IndexedRecordSet(file.load().records()),
+              new RecordVersion(1, 0),
+              verifier,
+              GossipSettings.DEFAULT);
     }
 
     /**
-     * Disconnects the given edges from all other nodes, and reconnects any that were disconnected
-     * before.
+     * Returns the planned peers. If the view has no fabric settings, the existing tunnels remain.
      */
-    void cutOff(String... names) {
-        cutOff.clear();
-        cutOff.addAll(List.of(names));
+    Set<Subject> tunnels() {
+      var view = node.view();
+      if (!Objects.equals(view, planned) && view.settings() != null) {
+        planned = view;
+        var defaults = settings.hostConfig(identity.grant().roles());
+        tunnels = Planner.plan(identity.subject(), view, defaults).peers().keySet();
+      }
+      return tunnels;
     }
+  }
 
-    View view(String name) {
-        return running(name).node.view();
+  private record Packet(RunningNode from, IpAddress to, Bytes datagram) {}
+
+  void start(String name, Path config) throws IOException {
+    var running = new RunningNode(config, random);
+    runningNodes.put(name, running);
+    store(running, running.node.start(running.identity.records(), now(), random));
+  }
+
+  void stop(String name) throws IOException {
+    var running = runningNodes.remove(name);
+    if (running != null) {
+      running.file.close();
     }
+  }
 
-    /**
-     * Applies the manifests of a cloud node as {@code IntentController} does, and then gossips the
-     * published records to all reachable nodes.
-     */
-    void reconcileManifests(String name) throws Exception {
-        var running = running(name);
-        var settings = AuthoritySettings.of(running.settings);
-        var directories = Objects.requireNonNull(settings.directories());
-        var signer = RecordSigningKeyFile.read(settings.key());
-        assertThat(running.node.view().isAuthority(signer.key()))
-                .as("the authority key of %s is trusted", name)
-                .isTrue();
-        assertThat(running.node.view().isRevoked(signer.key()))
-                .as("the authority key of %s is revoked", name)
-                .isFalse();
-        var read = new ManifestDirectoryReader(directories.intent()).read();
-        assertThat(read).isInstanceOf(IntentResult.Loaded.class);
-        var intent = ((IntentResult.Loaded) read).intent();
-        var keys = new RegistrationStore(directories.registrations()).read().byNode();
-        var cluster = intent.fabric().cluster();
-        var modeCheck = new CloudNodeCountCheck(cluster, name, new TreeSet<>(List.of(name)));
-        try (var journal = Journal.open(settings.journal(), modeCheck);
-                var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
-            var reconciler = new IntentReconciler(entities, cluster, random);
-            reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
-            reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
-            var published = new ReplicaInput.RecordsPublished(reconciler.published());
-            store(running, running.node.on(published, now(), random));
+  @Override
+  public void close() throws IOException {
+    for (var name : List.copyOf(runningNodes.keySet())) {
+      stop(name);
+    }
+  }
+
+  /**
+   * Disconnects the given edges from all other nodes, and reconnects any that were disconnected
+   * before.
+   */
+  void cutOff(String... names) {
+    cutOff.clear();
+    cutOff.addAll(List.of(names));
+  }
+
+  View view(String name) {
+    return running(name).node.view();
+  }
+
+  /**
+   * Applies the manifests of a cloud node as {@code IntentController} does, and then gossips the
+   * published records to all reachable nodes.
+   */
+  void reconcileManifests(String name) throws Exception {
+    var running = running(name);
+    var settings = AuthoritySettings.of(running.settings);
+    var directories = Objects.requireNonNull(settings.directories());
+    var signer = RecordSigningKeyFile.read(settings.key());
+    assertThat(running.node.view().isAuthority(signer.key()))
+        .as("the authority key of %s is trusted", name)
+        .isTrue();
+    assertThat(running.node.view().isRevoked(signer.key()))
+        .as("the authority key of %s is revoked", name)
+        .isFalse();
+    var read = new ManifestDirectoryReader(directories.intent()).read();
+    assertThat(read).isInstanceOf(IntentResult.Loaded.class);
+    var intent = ((IntentResult.Loaded) read).intent();
+    var keys = new RegistrationStore(directories.registrations()).read().byNode();
+    var cluster = intent.fabric().cluster();
+    var modeCheck = new CloudNodeCountCheck(cluster, name, new TreeSet<>(List.of(name)));
+    try (var journal = Journal.open(settings.journal(), modeCheck);
+        var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
+      var reconciler = new IntentReconciler(entities, cluster, random);
+      reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
+      reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
+      var published = new ReplicaInput.RecordsPublished(reconciler.published());
+      store(running, running.node.on(published, now(), random));
+    }
+    gossip();
+  }
+
+  /** Runs gossip between all connected nodes for long enough to converge. */
+  void gossip() throws IOException {
+    for (int tick = 0; tick < 2 * CONVERGENCE_SECONDS; tick++) {
+      ticks++;
+      var inFlight = new ArrayDeque<Packet>();
+      for (var running : runningNodes.values()) {
+        inFlight.addAll(on(running, new ReplicaInput.ReachablePeersChanged(reached(running))));
+        inFlight.addAll(on(running, new ReplicaInput.Tick()));
+      }
+      while (!inFlight.isEmpty()) {
+        var packet = inFlight.poll();
+        for (var to : runningNodes.values()) {
+          if (address(to).equals(packet.to())
+              && reached(packet.from()).contains(to.identity.subject())) {
+            var from = address(packet.from());
+            inFlight.addAll(on(to, new ReplicaInput.Datagram(from, packet.datagram())));
+          }
         }
-        gossip();
+      }
     }
+  }
 
-    /** Runs gossip between all connected nodes for long enough to converge. */
-    void gossip() throws IOException {
-        for (int tick = 0; tick < 2 * CONVERGENCE_SECONDS; tick++) {
-            ticks++;
-            var inFlight = new ArrayDeque<Packet>();
-            for (var running : runningNodes.values()) {
-                inFlight.addAll(
-                        on(running, new ReplicaInput.ReachablePeersChanged(reached(running))));
-                inFlight.addAll(on(running, new ReplicaInput.Tick()));
-            }
-            while (!inFlight.isEmpty()) {
-                var packet = inFlight.poll();
-                for (var to : runningNodes.values()) {
-                    if (address(to).equals(packet.to())
-                            && reached(packet.from()).contains(to.identity.subject())) {
-                        var from = address(packet.from());
-                        inFlight.addAll(on(to, new ReplicaInput.Datagram(from, packet.datagram())));
-                    }
-                }
-            }
-        }
-    }
+  private List<Packet> on(RunningNode running, ReplicaInput input) throws IOException {
+    var effects = running.node.on(input, now(), random);
+    store(running, effects);
+    return effects.stream()
+        .filter(ReplicaEffect.Send.class::isInstance)
+        .map(ReplicaEffect.Send.class::cast)
+        .map(send -> new Packet(running, send.to(), send.datagram()))
+        .toList();
+  }
 
-    private List<Packet> on(RunningNode running, ReplicaInput input) throws IOException {
-        var effects = running.node.on(input, now(), random);
-        store(running, effects);
-        return effects.stream()
-                .filter(ReplicaEffect.Send.class::isInstance)
-                .map(ReplicaEffect.Send.class::cast)
-                .map(send -> new Packet(running, send.to(), send.datagram()))
-                .toList();
+  private static void store(RunningNode running, Collection<ReplicaEffect> effects)
+      throws IOException {
+    for (var effect : effects) {
+      if (effect instanceof ReplicaEffect.Store(var records)) {
+        running.file.append(records);
+      } else if (effect instanceof ReplicaEffect.Delete(var records)) {
+        running.file.drop(records);
+      }
     }
+  }
 
-    private static void store(RunningNode running, Collection<ReplicaEffect> effects)
-            throws IOException {
-        for (var effect : effects) {
-            if (effect instanceof ReplicaEffect.Store(var records)) {
-                running.file.append(records);
-            } else if (effect instanceof ReplicaEffect.Delete(var records)) {
-                running.file.drop(records);
-            }
-        }
+  private SortedSet<Subject> reached(RunningNode running) {
+    var reached = new TreeSet<Subject>();
+    for (var other : runningNodes.values()) {
+      boolean isCut =
+          cutOff.contains(running.settings.name()) || cutOff.contains(other.settings.name());
+      if (!isCut
+          && running.tunnels().contains(other.identity.subject())
+          && other.tunnels().contains(running.identity.subject())) {
+        reached.add(other.identity.subject());
+      }
     }
+    return reached;
+  }
 
-    private SortedSet<Subject> reached(RunningNode running) {
-        var reached = new TreeSet<Subject>();
-        for (var other : runningNodes.values()) {
-            boolean isCut =
-                    cutOff.contains(running.settings.name())
-                            || cutOff.contains(other.settings.name());
-            if (!isCut
-                    && running.tunnels().contains(other.identity.subject())
-                    && other.tunnels().contains(running.identity.subject())) {
-                reached.add(other.identity.subject());
-            }
-        }
-        return reached;
-    }
+  /**
+   * Replaces the CA with a new one, as happens when the authority directory is rebuilt without the
+   * old CA.
+   */
+  static Certificate replaceIssuer(Path authority) throws IOException {
+    var issuer = CertificateAuthority.create("beijing", START, new SecureRandom());
+    AtomicFile.writeSecret(authority.resolve("ca.key"), issuer.keyPem());
+    AtomicFile.writeSecret(authority.resolve("ca.crt"), issuer.certificatePem());
+    return issuer.certificate();
+  }
 
-    /**
-     * Replaces the CA with a new one, as happens when the authority directory is rebuilt without
-     * the old CA.
-     */
-    static Certificate replaceIssuer(Path authority) throws IOException {
-        var issuer = CertificateAuthority.create("beijing", START, new SecureRandom());
-        AtomicFile.writeSecret(authority.resolve("ca.key"), issuer.keyPem());
-        AtomicFile.writeSecret(authority.resolve("ca.crt"), issuer.certificatePem());
-        return issuer.certificate();
-    }
+  /** Returns the certificate of the CA that issued the node's TLS certificate. */
+  static Certificate issuer(Path enrollment) throws IOException, GeneralSecurityException {
+    var stores = TlsStores.in(enrollment);
+    var password = stores.password().toCharArray();
+    return KeyStore.getInstance(stores.keyStore().toFile(), password)
+        .getCertificateChain("node")[1];
+  }
 
-    /** Returns the certificate of the CA that issued the node's TLS certificate. */
-    static Certificate issuer(Path enrollment) throws IOException, GeneralSecurityException {
-        var stores = TlsStores.in(enrollment);
-        var password = stores.password().toCharArray();
-        return KeyStore.getInstance(stores.keyStore().toFile(), password)
-                .getCertificateChain("node")[1];
-    }
+  private static IpAddress address(RunningNode running) {
+    return running.identity.grant().fabricAddress();
+  }
 
-    private static IpAddress address(RunningNode running) {
-        return running.identity.grant().fabricAddress();
-    }
+  private RunningNode running(String name) {
+    return Objects.requireNonNull(runningNodes.get(name), () -> name + " is not running");
+  }
 
-    private RunningNode running(String name) {
-        return Objects.requireNonNull(runningNodes.get(name), () -> name + " is not running");
-    }
-
-    private Instant now() {
-        return START.plus(GossipSettings.DEFAULT.tick().multipliedBy(ticks));
-    }
+  private Instant now() {
+    return START.plus(GossipSettings.DEFAULT.tick().multipliedBy(ticks));
+  }
 }

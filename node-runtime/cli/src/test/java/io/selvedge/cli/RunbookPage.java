@@ -16,39 +16,39 @@ import java.util.regex.Pattern;
  * docs/how-to/back-up-and-restore.md}.
  */
 final class RunbookPage {
-    private static final Path PAGE = Path.of("../../docs/how-to/back-up-and-restore.md");
+  private static final Path PAGE = Path.of("../../docs/how-to/back-up-and-restore.md");
 
-    private RunbookPage() {}
+  private RunbookPage() {}
 
-    /** Returns the lines of the code blocks in a section: the commands and their output. */
-    static List<String> commands(String section) throws IOException {
-        var lines = new ArrayList<String>();
-        boolean inside = false;
-        boolean code = false;
-        for (var line : Files.readAllLines(PAGE)) {
-            if (!code && line.startsWith("#")) {
-                inside = line.replaceFirst("#+ ", "").equals(section);
-            } else if (line.strip().startsWith("```")) {
-                code = !code;
-            } else if (inside && code) {
-                lines.add(line.strip());
-            }
-        }
-        assertThat(lines).as("commands in section '%s'", section).isNotEmpty();
-        return lines;
+  /** Returns the lines of the code blocks in a section: the commands and their output. */
+  static List<String> commands(String section) throws IOException {
+    var lines = new ArrayList<String>();
+    boolean inside = false;
+    boolean code = false;
+    for (var line : Files.readAllLines(PAGE)) {
+      if (!code && line.startsWith("#")) {
+        inside = line.replaceFirst("#+ ", "").equals(section);
+      } else if (line.strip().startsWith("```")) {
+        code = !code;
+      } else if (inside && code) {
+        lines.add(line.strip());
+      }
     }
+    assertThat(lines).as("commands in section '%s'", section).isNotEmpty();
+    return lines;
+  }
 
-    /**
-     * Converts a line of example output to a regex that accepts any numbers, keys and database
-     * location.
-     */
-    static String outputPattern(String line) {
-        var marked =
-                line.replaceAll("\\b[0-9a-f]{8}\\.\\.\\.", "\u0001")
-                        .replaceAll("(?<![-\\w])\\d[\\d,]*(?![-\\w])", "\u0001")
-                        .replace("h2:/var/lib/selvedge/authority/journal", "\u0002");
-        return Pattern.quote(marked)
-                .replace("\u0001", "\\E[0-9a-f,]+\\Q")
-                .replace("\u0002", "\\E\\S+\\Q");
-    }
+  /**
+   * Converts a line of example output to a regex that accepts any numbers, keys and database
+   * location.
+   */
+  static String outputPattern(String line) {
+    var marked =
+        line.replaceAll("\\b[0-9a-f]{8}\\.\\.\\.", "\u0001")
+            .replaceAll("(?<![-\\w])\\d[\\d,]*(?![-\\w])", "\u0001")
+            .replace("h2:/var/lib/selvedge/authority/journal", "\u0002");
+    return Pattern.quote(marked)
+        .replace("\u0001", "\\E[0-9a-f,]+\\Q")
+        .replace("\u0002", "\\E\\S+\\Q");
+  }
 }

@@ -17,46 +17,45 @@ import java.util.Map;
  * bytes.
  */
 public final class AllFuzzTargets {
-    private static final List<FuzzTarget> TARGETS = List.of(FuzzTarget.values());
-    private static final Map<FuzzTarget, Integer> INPUT_COUNTS = new EnumMap<>(FuzzTarget.class);
+  private static final List<FuzzTarget> TARGETS = List.of(FuzzTarget.values());
+  private static final Map<FuzzTarget, Integer> INPUT_COUNTS = new EnumMap<>(FuzzTarget.class);
 
-    private AllFuzzTargets() {}
+  private AllFuzzTargets() {}
 
-    /** Creates the fixtures before the timed search starts. */
-    public static void fuzzerInitialize() {
-        TARGETS.forEach(target -> target.run(new byte[0]));
+  /** Creates the fixtures before the timed search starts. */
+  public static void fuzzerInitialize() {
+    TARGETS.forEach(target -> target.run(new byte[0]));
+  }
+
+  public static void fuzzerTestOneInput(byte[] input) {
+    if (input.length > 0) {
+      var target = TARGETS.get(Byte.toUnsignedInt(input[0]) % TARGETS.size());
+      INPUT_COUNTS.merge(target, 1, Integer::sum);
+      target.run(Arrays.copyOfRange(input, 1, input.length));
     }
+  }
 
-    public static void fuzzerTestOneInput(byte[] input) {
-        if (input.length > 0) {
-            var target = TARGETS.get(Byte.toUnsignedInt(input[0]) % TARGETS.size());
-            INPUT_COUNTS.merge(target, 1, Integer::sum);
-            target.run(Arrays.copyOfRange(input, 1, input.length));
-        }
-    }
+  @SuppressWarnings("SystemOut")
+  public static void fuzzerTearDown() {
+    INPUT_COUNTS.forEach((target, inputs) -> System.out.printf("tried %s %d%n", target, inputs));
+  }
 
-    @SuppressWarnings("SystemOut")
-    public static void fuzzerTearDown() {
-        INPUT_COUNTS.forEach(
-                (target, inputs) -> System.out.printf("tried %s %d%n", target, inputs));
+  /**
+   * Writes the corpus of every fuzz target to a directory, prefixing each input with its selector
+   * byte.
+   */
+  static Path corpus(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    int number = 0;
+    for (var target : TARGETS) {
+      for (var corpusInput : Fuzzing.corpusInputs(target)) {
+        var input =
+            ByteBuffer.allocate(1 + corpusInput.length)
+                .put((byte) TARGETS.indexOf(target))
+                .put(corpusInput);
+        Files.write(directory.resolve(target + "-" + number++), input.array());
+      }
     }
-
-    /**
-     * Writes the corpus of every fuzz target to a directory, prefixing each input with its selector
-     * byte.
-     */
-    static Path corpus(Path directory) throws IOException {
-        Files.createDirectories(directory);
-        int number = 0;
-        for (var target : TARGETS) {
-            for (var corpusInput : Fuzzing.corpusInputs(target)) {
-                var input =
-                        ByteBuffer.allocate(1 + corpusInput.length)
-                                .put((byte) TARGETS.indexOf(target))
-                                .put(corpusInput);
-                Files.write(directory.resolve(target + "-" + number++), input.array());
-            }
-        }
-        return directory;
-    }
+    return directory;
+  }
 }

@@ -39,212 +39,201 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Calls may block on the database.
  */
 public final class AuditApi {
-    private static final int DEFAULT_LIMIT = 1_000;
+  private static final int DEFAULT_LIMIT = 1_000;
 
-    /**
-     * The tolerance for clock skew: a client that requests the current time may be this far ahead
-     * of the server.
-     */
-    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+  /**
+   * The tolerance for clock skew: a client that requests the current time may be this far ahead of
+   * the server.
+   */
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
-    private final AuditTrail trail;
-    private final InstantSource clock;
-    private final Supplier<InMemoryAuthorityStatus> liveStatus;
-    private final Function<DiagnosticsRequest, ApiResponse> diagnostics;
+  private final AuditTrail trail;
+  private final InstantSource clock;
+  private final Supplier<InMemoryAuthorityStatus> liveStatus;
+  private final Function<DiagnosticsRequest, ApiResponse> diagnostics;
 
-    /**
-     * Creates the request handler.
-     *
-     * @param liveStatus supplies the part of the fabric's status that is not in the journal; must
-     *     be thread-safe
-     * @param diagnostics answers a diagnostic request; must be thread-safe, and may block while
-     *     nodes are queried
-     */
-    public AuditApi(
-            AuditTrail trail,
-            InstantSource clock,
-            Supplier<InMemoryAuthorityStatus> liveStatus,
-            Function<DiagnosticsRequest, ApiResponse> diagnostics) {
-        this.trail = trail;
-        this.clock = clock;
-        this.liveStatus = liveStatus;
-        this.diagnostics = diagnostics;
+  /**
+   * Creates the request handler.
+   *
+   * @param liveStatus supplies the part of the fabric's status that is not in the journal; must be
+   *     thread-safe
+   * @param diagnostics answers a diagnostic request; must be thread-safe, and may block while nodes
+   *     are queried
+   */
+  public AuditApi(
+      AuditTrail trail,
+      InstantSource clock,
+      Supplier<InMemoryAuthorityStatus> liveStatus,
+      Function<DiagnosticsRequest, ApiResponse> diagnostics) {
+    this.trail = trail;
+    this.clock = clock;
+    this.liveStatus = liveStatus;
+    this.diagnostics = diagnostics;
+  }
+
+  /** Returns the contents of {@code openapi.json}, the OpenAPI description of this API. */
+  static String description() {
+    try (var in = AuditApi.class.getResourceAsStream("openapi.json")) {
+      return new String(
+          Objects.requireNonNull(in, "openapi.json is missing from the jar").readAllBytes(), UTF_8);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
     }
+  }
 
-    /** Returns the contents of {@code openapi.json}, the OpenAPI description of this API. */
-    static String description() {
-        try (var in = AuditApi.class.getResourceAsStream("openapi.json")) {
-            return new String(
-                    Objects.requireNonNull(in, "openapi.json is missing from the jar")
-                            .readAllBytes(),
-                    UTF_8);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+  /**
+   * Handles a single-line request from the node's local socket, such as {@code GET /v1/status}.
+   *
+   * @return one JSON document with the {@code status} and {@code body} of the equivalent HTTP
+   *     response
+   */
+  public String line(String line) {
+    var response =
+        line.startsWith("GET ")
+            ? get(line.substring("GET ".length()))
+            : ApiResponse.problem(
+                400, "invalid request: expected a line such as GET /v1/openapi.json");
+    return Json.write(response);
+  }
+
+  /** Handles a GET request for the given path and query string. */
+  public ApiResponse get(String target) {
+    try {
+      var request = RequestUri.parse(target);
+      return switch (request.path()) {
+        case "/v1/history" -> history(request);
+        case "/v1/status" ->
+            statusAt(
+                request,
+                status ->
+                    StatusReply.of(
+                        status,
+                        request.text("at") == null
+                            ? liveStatus.get()
+                            : InMemoryAuthorityStatus.UNKNOWN,
+                        clusters(request)));
+        case "/v1/topology" ->
+            statusAt(request, status -> TopologyReply.of(status, clusters(request)));
+        case "/v1/checks",
+            "/v1/convergence",
+            "/v1/explain",
+            "/v1/service",
+            "/v1/resolve",
+            "/v1/ping" ->
+            diagnostics.apply(Objects.requireNonNull(DiagnosticsRequest.parse(request)));
+        case "/v1/openapi.json" -> {
+          request.allowOnly();
+          yield ApiResponse.ok(Json.parse(description()));
         }
+        default ->
+            ApiResponse.problem(
+                404, "unknown path %s; see /v1/openapi.json".formatted(request.path()));
+      };
+    } catch (IllegalArgumentException invalid) {
+      return ApiResponse.problem(400, invalid.getMessage());
+    } catch (AuditExpiredException expired) {
+      return ApiResponse.problem(404, expired.getMessage());
+    } catch (AuditUnavailableException unavailable) {
+      return ApiResponse.problem(503, unavailable.getMessage());
     }
+  }
 
-    /**
-     * Handles a single-line request from the node's local socket, such as {@code GET /v1/status}.
-     *
-     * @return one JSON document with the {@code status} and {@code body} of the equivalent HTTP
-     *     response
-     */
-    public String line(String line) {
-        var response =
-                line.startsWith("GET ")
-                        ? get(line.substring("GET ".length()))
-                        : ApiResponse.problem(
-                                400,
-                                "invalid request: expected a line such as GET /v1/openapi.json");
-        return Json.write(response);
-    }
+  /** Returns the current state of the remote clusters, or none for a request about the past. */
+  private List<RemoteClusterReport> clusters(RequestUri request) {
+    return request.text("at") == null ? RemoteClustersReply.query(diagnostics) : List.of();
+  }
 
-    /** Handles a GET request for the given path and query string. */
-    public ApiResponse get(String target) {
-        try {
-            var request = RequestUri.parse(target);
-            return switch (request.path()) {
-                case "/v1/history" -> history(request);
-                case "/v1/status" ->
-                        statusAt(
-                                request,
-                                status ->
-                                        StatusReply.of(
-                                                status,
-                                                request.text("at") == null
-                                                        ? liveStatus.get()
-                                                        : InMemoryAuthorityStatus.UNKNOWN,
-                                                clusters(request)));
-                case "/v1/topology" ->
-                        statusAt(request, status -> TopologyReply.of(status, clusters(request)));
-                case "/v1/checks",
-                        "/v1/convergence",
-                        "/v1/explain",
-                        "/v1/service",
-                        "/v1/resolve",
-                        "/v1/ping" ->
-                        diagnostics.apply(
-                                Objects.requireNonNull(DiagnosticsRequest.parse(request)));
-                case "/v1/openapi.json" -> {
-                    request.allowOnly();
-                    yield ApiResponse.ok(Json.parse(description()));
-                }
-                default ->
-                        ApiResponse.problem(
-                                404,
-                                "unknown path %s; see /v1/openapi.json".formatted(request.path()));
-            };
-        } catch (IllegalArgumentException invalid) {
-            return ApiResponse.problem(400, invalid.getMessage());
-        } catch (AuditExpiredException expired) {
-            return ApiResponse.problem(404, expired.getMessage());
-        } catch (AuditUnavailableException unavailable) {
-            return ApiResponse.problem(503, unavailable.getMessage());
-        }
+  private ApiResponse statusAt(RequestUri request, Function<FabricStatus, Record> view) {
+    request.allowOnly("at");
+    var at = request.instant("at");
+    var now = clock.instant();
+    if (at == null) {
+      return ApiResponse.ok(view.apply(trail.status(now)));
     }
+    var status = trail.statusAt(at);
+    var outside =
+        at.isAfter(now.plus(MAX_CLOCK_SKEW)) || status.hasNothing() ? outside(at, now) : null;
+    return outside == null ? ApiResponse.ok(view.apply(status)) : ApiResponse.problem(404, outside);
+  }
 
-    /** Returns the current state of the remote clusters, or none for a request about the past. */
-    private List<RemoteClusterReport> clusters(RequestUri request) {
-        return request.text("at") == null ? RemoteClustersReply.query(diagnostics) : List.of();
+  /**
+   * Returns an error message if the given time is outside the recorded history, or null if it is
+   * inside.
+   */
+  private @Nullable String outside(Instant at, Instant now) {
+    var beginning = trail.firstEventTime();
+    if (beginning == null) {
+      return "there is no history yet: the journal is empty";
     }
+    return at.isBefore(beginning) || at.isAfter(now)
+        ? "%s is outside the recorded history, which spans %s to %s (now)"
+            .formatted(at, beginning, now)
+        : null;
+  }
 
-    private ApiResponse statusAt(RequestUri request, Function<FabricStatus, Record> view) {
-        request.allowOnly("at");
-        var at = request.instant("at");
-        var now = clock.instant();
-        if (at == null) {
-            return ApiResponse.ok(view.apply(trail.status(now)));
-        }
-        var status = trail.statusAt(at);
-        var outside =
-                at.isAfter(now.plus(MAX_CLOCK_SKEW)) || status.hasNothing()
-                        ? outside(at, now)
-                        : null;
-        return outside == null
-                ? ApiResponse.ok(view.apply(status))
-                : ApiResponse.problem(404, outside);
-    }
+  private ApiResponse history(RequestUri request) {
+    request.allowOnly("name", "kind", "since", "until", "after", "limit", "notes");
+    var query =
+        new AuditTrail.Query(
+            kind(request.text("kind")),
+            request.parameters().containsKey("name") ? request.required("name") : "",
+            request.instant("since"),
+            request.instant("until"),
+            request.number("after", 0),
+            Math.clamp(request.number("limit", DEFAULT_LIMIT), 0, Integer.MAX_VALUE),
+            request.flag("notes", true));
+    var history = new HistoryQueryByNodeName(trail);
+    var found = history.query(query);
+    return switch (found.result()) {
+      case HistoryResult.Entries entries ->
+          ApiResponse.ok(
+              new HistoryReply(
+                  found.entity(),
+                  entries.expiredUntil(),
+                  entries.entries().stream()
+                      .map(each -> HistoryReply.entry(each, history::withNames))
+                      .toList()));
+      case HistoryResult.EntityNotFound(var name, var suggestions) ->
+          notFound(query.kind(), name, suggestions);
+      case HistoryResult.AmbiguousEntityName(var name, var kinds) ->
+          ApiResponse.problem(
+              400,
+              "the name '%s' is ambiguous (matches %s): specify the kind"
+                  .formatted(name, Texts.join(" and ", kinds, EnumNames::lower)));
+    };
+  }
 
-    /**
-     * Returns an error message if the given time is outside the recorded history, or null if it is
-     * inside.
-     */
-    private @Nullable String outside(Instant at, Instant now) {
-        var beginning = trail.firstEventTime();
-        if (beginning == null) {
-            return "there is no history yet: the journal is empty";
-        }
-        return at.isBefore(beginning) || at.isAfter(now)
-                ? "%s is outside the recorded history, which spans %s to %s (now)"
-                        .formatted(at, beginning, now)
-                : null;
+  private ApiResponse notFound(@Nullable EntityKind kind, String name, List<String> suggestions) {
+    if ((kind == null || kind == EntityKind.NODE) && liveStatus.get().seen().containsKey(name)) {
+      return ApiResponse.problem(
+          503,
+          ("node %s is running, but the authority has not read its history"
+                  + " yet: retry in a few seconds")
+              .formatted(name));
     }
+    var what = kind == null ? "nothing" : "no " + EnumNames.lower(kind);
+    var hint = suggestions.isEmpty() ? "" : "; " + DidYouMean.question(suggestions);
+    var endpoints = name.replace("|", " and ");
+    var problem =
+        endpoints.equals(name)
+            ? "%s is named '%s'%s".formatted(what, name, hint)
+            : ("the history has no tunnel between %s: run"
+                    + " 'selvedge why-not %s' to find out why")
+                .formatted(endpoints, name.replace('|', ' '));
+    return new ApiResponse(404, new ApiResponse.Failure(problem, suggestions));
+  }
 
-    private ApiResponse history(RequestUri request) {
-        request.allowOnly("name", "kind", "since", "until", "after", "limit", "notes");
-        var query =
-                new AuditTrail.Query(
-                        kind(request.text("kind")),
-                        request.parameters().containsKey("name") ? request.required("name") : "",
-                        request.instant("since"),
-                        request.instant("until"),
-                        request.number("after", 0),
-                        Math.clamp(request.number("limit", DEFAULT_LIMIT), 0, Integer.MAX_VALUE),
-                        request.flag("notes", true));
-        var history = new HistoryQueryByNodeName(trail);
-        var found = history.query(query);
-        return switch (found.result()) {
-            case HistoryResult.Entries entries ->
-                    ApiResponse.ok(
-                            new HistoryReply(
-                                    found.entity(),
-                                    entries.expiredUntil(),
-                                    entries.entries().stream()
-                                            .map(each ->
-                                                    HistoryReply.entry(each, history::withNames))
-                                            .toList()));
-            case HistoryResult.EntityNotFound(var name, var suggestions) ->
-                    notFound(query.kind(), name, suggestions);
-            case HistoryResult.AmbiguousEntityName(var name, var kinds) ->
-                    ApiResponse.problem(
-                            400,
-                            "the name '%s' is ambiguous (matches %s): specify the kind"
-                                    .formatted(name, Texts.join(" and ", kinds, EnumNames::lower)));
-        };
+  private static @Nullable EntityKind kind(@Nullable String text) {
+    if (text == null) {
+      return null;
     }
-
-    private ApiResponse notFound(@Nullable EntityKind kind, String name, List<String> suggestions) {
-        if ((kind == null || kind == EntityKind.NODE)
-                && liveStatus.get().seen().containsKey(name)) {
-            return ApiResponse.problem(
-                    503,
-                    ("node %s is running, but the authority has not read its history"
-                                    + " yet: retry in a few seconds")
-                            .formatted(name));
-        }
-        var what = kind == null ? "nothing" : "no " + EnumNames.lower(kind);
-        var hint = suggestions.isEmpty() ? "" : "; " + DidYouMean.question(suggestions);
-        var endpoints = name.replace("|", " and ");
-        var problem =
-                endpoints.equals(name)
-                        ? "%s is named '%s'%s".formatted(what, name, hint)
-                        : ("the history has no tunnel between %s: run"
-                                        + " 'selvedge why-not %s' to find out why")
-                                .formatted(endpoints, name.replace('|', ' '));
-        return new ApiResponse(404, new ApiResponse.Failure(problem, suggestions));
-    }
-
-    private static @Nullable EntityKind kind(@Nullable String text) {
-        if (text == null) {
-            return null;
-        }
-        return Stream.of(EntityKind.values())
-                .filter(kind -> EnumNames.lower(kind).equals(text))
-                .findFirst()
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                ("unknown kind '%s': use node, site, tunnel, service,"
-                                                + " community, fabric, membership or policy")
-                                        .formatted(text)));
-    }
+    return Stream.of(EntityKind.values())
+        .filter(kind -> EnumNames.lower(kind).equals(text))
+        .findFirst()
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ("unknown kind '%s': use node, site, tunnel, service,"
+                        + " community, fabric, membership or policy")
+                    .formatted(text)));
+  }
 }

@@ -37,130 +37,127 @@ import org.slf4j.LoggerFactory;
  * Akka cluster and stops with its actor system.
  */
 public final class AuthorityApi implements AkkaClusterComponent {
-    private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Runs each request on its own virtual thread, because a request may block on the database. */
-    private static final Executor REQUEST_EXECUTOR =
-            task -> Thread.ofVirtual().name("authority-api").start(task);
+  /** Runs each request on its own virtual thread, because a request may block on the database. */
+  private static final Executor REQUEST_EXECUTOR =
+      task -> Thread.ofVirtual().name("authority-api").start(task);
 
-    private static final String MANAGEMENT_PREFIX = "/management/";
+  private static final String MANAGEMENT_PREFIX = "/management/";
 
-    private final AuditApi api;
-    private final ManagementRoutes management;
-    private final IpAddress address;
-    private final int port;
-    private final Supplier<SSLContext> tls;
-    private final Predicate<X509Certificate> isAuthorized;
+  private final AuditApi api;
+  private final ManagementRoutes management;
+  private final IpAddress address;
+  private final int port;
+  private final Supplier<SSLContext> tls;
+  private final Predicate<X509Certificate> isAuthorized;
 
-    /**
-     * Supplies the routes of Akka Management, which shares the port and the access check of the
-     * authority API.
-     */
-    @FunctionalInterface
-    public interface ManagementRoutes {
-        Function<HttpRequest, CompletionStage<HttpResponse>> routes(ActorSystem system);
+  /**
+   * Supplies the routes of Akka Management, which shares the port and the access check of the
+   * authority API.
+   */
+  @FunctionalInterface
+  public interface ManagementRoutes {
+    Function<HttpRequest, CompletionStage<HttpResponse>> routes(ActorSystem system);
+  }
+
+  /**
+   * Creates the server without binding the port.
+   *
+   * @param tls supplies a TLS context that presents this node's certificate and trusts only the
+   *     fabric's CA
+   * @param isAuthorized decides whether a client certificate gives access to the whole API; called
+   *     from multiple threads
+   */
+  public AuthorityApi(
+      AuditApi api,
+      ManagementRoutes management,
+      IpAddress address,
+      int port,
+      Supplier<SSLContext> tls,
+      Predicate<X509Certificate> isAuthorized) {
+    this.api = api;
+    this.management = management;
+    this.address = address;
+    this.port = port;
+    this.tls = tls;
+    this.isAuthorized = isAuthorized;
+  }
+
+  @Override
+  public Config settings() {
+    return ConfigFactory.parseResources(AuthorityApi.class, "api.conf");
+  }
+
+  @Override
+  public void startOn(akka.actor.typed.ActorSystem<?> system) {
+    bind(system.classicSystem())
+        .whenComplete((binding, failed) -> {
+          if (failed != null) {
+            LOG.error(
+                "failed to bind the authority API to {} port {}," + " retrying: {}",
+                address,
+                port,
+                failed.getMessage());
+            var _ =
+                system
+                    .scheduler()
+                    .scheduleOnce(RETRY_DELAY, () -> startOn(system), system.executionContext());
+          }
+        });
+  }
+
+  CompletionStage<ServerBinding> bind(ActorSystem system) {
+    return Http.get(system)
+        .newServerAt(address.toString(), port)
+        .enableHttps(ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get(), system)))
+        .bind((HttpRequest request) -> answer(system, request))
+        .thenApply(binding -> binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system));
+  }
+
+  private CompletionStage<HttpResponse> answer(ActorSystem system, HttpRequest request)
+      throws Exception {
+    if (request.getUri().path().startsWith(MANAGEMENT_PREFIX) && isAllowed(request)) {
+      return management.routes(system).apply(request);
     }
+    var _ = request.discardEntityBytes(system);
+    return CompletableFuture.supplyAsync(() -> response(request), REQUEST_EXECUTOR);
+  }
 
-    /**
-     * Creates the server without binding the port.
-     *
-     * @param tls supplies a TLS context that presents this node's certificate and trusts only the
-     *     fabric's CA
-     * @param isAuthorized decides whether a client certificate gives access to the whole API;
-     *     called from multiple threads
-     */
-    public AuthorityApi(
-            AuditApi api,
-            ManagementRoutes management,
-            IpAddress address,
-            int port,
-            Supplier<SSLContext> tls,
-            Predicate<X509Certificate> isAuthorized) {
-        this.api = api;
-        this.management = management;
-        this.address = address;
-        this.port = port;
-        this.tls = tls;
-        this.isAuthorized = isAuthorized;
-    }
+  private HttpResponse response(HttpRequest request) {
+    var answer =
+        !isAllowed(request)
+            ? ApiResponse.problem(
+                403,
+                "access denied: only cloud nodes may use this API;"
+                    + " use the enrollment credentials of a cloud node")
+            : !request.method().equals(HttpMethods.GET)
+                ? ApiResponse.problem(405, "this API is read-only: use GET")
+                : api.get(target(request));
+    return HttpResponse.create()
+        .withStatus(answer.status())
+        .withEntity(ContentTypes.APPLICATION_JSON, Json.write(answer.body()));
+  }
 
-    @Override
-    public Config settings() {
-        return ConfigFactory.parseResources(AuthorityApi.class, "api.conf");
-    }
+  private boolean isAllowed(HttpRequest request) {
+    return request
+        .getHeader(TlsSessionInfo.class)
+        .map(TlsSessionInfo::getSession)
+        .map(session -> {
+          try {
+            return session.getPeerCertificates()[0] instanceof X509Certificate certificate
+                && isAuthorized.test(certificate);
+          } catch (SSLPeerUnverifiedException unverified) {
+            return false;
+          }
+        })
+        .orElse(false);
+  }
 
-    @Override
-    public void startOn(akka.actor.typed.ActorSystem<?> system) {
-        bind(system.classicSystem())
-                .whenComplete((binding, failed) -> {
-                    if (failed != null) {
-                        LOG.error(
-                                "failed to bind the authority API to {} port {}," + " retrying: {}",
-                                address,
-                                port,
-                                failed.getMessage());
-                        var _ =
-                                system.scheduler()
-                                        .scheduleOnce(
-                                                RETRY_DELAY,
-                                                () -> startOn(system),
-                                                system.executionContext());
-                    }
-                });
-    }
-
-    CompletionStage<ServerBinding> bind(ActorSystem system) {
-        return Http.get(system)
-                .newServerAt(address.toString(), port)
-                .enableHttps(
-                        ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get(), system)))
-                .bind((HttpRequest request) -> answer(system, request))
-                .thenApply(binding -> binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system));
-    }
-
-    private CompletionStage<HttpResponse> answer(ActorSystem system, HttpRequest request)
-            throws Exception {
-        if (request.getUri().path().startsWith(MANAGEMENT_PREFIX) && isAllowed(request)) {
-            return management.routes(system).apply(request);
-        }
-        var _ = request.discardEntityBytes(system);
-        return CompletableFuture.supplyAsync(() -> response(request), REQUEST_EXECUTOR);
-    }
-
-    private HttpResponse response(HttpRequest request) {
-        var answer =
-                !isAllowed(request)
-                        ? ApiResponse.problem(
-                                403,
-                                "access denied: only cloud nodes may use this API;"
-                                        + " use the enrollment credentials of a cloud node")
-                        : !request.method().equals(HttpMethods.GET)
-                                ? ApiResponse.problem(405, "this API is read-only: use GET")
-                                : api.get(target(request));
-        return HttpResponse.create()
-                .withStatus(answer.status())
-                .withEntity(ContentTypes.APPLICATION_JSON, Json.write(answer.body()));
-    }
-
-    private boolean isAllowed(HttpRequest request) {
-        return request.getHeader(TlsSessionInfo.class)
-                .map(TlsSessionInfo::getSession)
-                .map(session -> {
-                    try {
-                        return session.getPeerCertificates()[0]
-                                        instanceof X509Certificate certificate
-                                && isAuthorized.test(certificate);
-                    } catch (SSLPeerUnverifiedException unverified) {
-                        return false;
-                    }
-                })
-                .orElse(false);
-    }
-
-    private static String target(HttpRequest request) {
-        var uri = request.getUri();
-        return uri.path() + uri.rawQueryString().map(query -> "?" + query).orElse("");
-    }
+  private static String target(HttpRequest request) {
+    var uri = request.getUri();
+    return uri.path() + uri.rawQueryString().map(query -> "?" + query).orElse("");
+  }
 }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  *     reads no manifests
  */
 public record InMemoryAuthorityStatus(
-        Map<String, Instant> seen, List<Problem> problems, @Nullable String wanted) {
-    static final InMemoryAuthorityStatus UNKNOWN =
-            new InMemoryAuthorityStatus(Map.of(), List.of(), null);
+    Map<String, Instant> seen, List<Problem> problems, @Nullable String wanted) {
+  static final InMemoryAuthorityStatus UNKNOWN =
+      new InMemoryAuthorityStatus(Map.of(), List.of(), null);
 
-    public InMemoryAuthorityStatus {
-        seen = Map.copyOf(seen);
-        problems = List.copyOf(problems);
-    }
+  public InMemoryAuthorityStatus {
+    seen = Map.copyOf(seen);
+    problems = List.copyOf(problems);
+  }
 }

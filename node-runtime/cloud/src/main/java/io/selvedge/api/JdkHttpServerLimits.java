@@ -10,21 +10,19 @@ import java.time.Duration;
  * its first server, so the code that creates any server must call {@link #apply} first.
  */
 public final class JdkHttpServerLimits {
-    /**
-     * The timeout for receiving a request. It is short, because a slow client occupies a
-     * connection.
-     */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+  /**
+   * The timeout for receiving a request. It is short, because a slow client occupies a connection.
+   */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-    private JdkHttpServerLimits() {}
+  private JdkHttpServerLimits() {}
 
-    public static void apply() {
-        System.setProperty(
-                "jdk.httpserver.maxConnections",
-                String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
-        System.setProperty(
-                "sun.net.httpserver.maxReqTime", String.valueOf(REQUEST_TIMEOUT.toSeconds()));
-        // Otherwise the body of a response waits for the acknowledgement of its headers.
-        System.setProperty("sun.net.httpserver.nodelay", "true");
-    }
+  public static void apply() {
+    System.setProperty(
+        "jdk.httpserver.maxConnections", String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
+    System.setProperty(
+        "sun.net.httpserver.maxReqTime", String.valueOf(REQUEST_TIMEOUT.toSeconds()));
+    // Otherwise the body of a response waits for the acknowledgement of its headers.
+    System.setProperty("sun.net.httpserver.nodelay", "true");
+  }
 }

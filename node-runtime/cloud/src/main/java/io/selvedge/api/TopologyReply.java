@@ -14,12 +14,12 @@ import java.util.List;
  * @param clusters the remote clusters; empty for a past time
  */
 public record TopologyReply(
-        Instant at,
-        List<FabricTopology.Site> sites,
-        List<FabricTopology.PlannedTunnelLink> links,
-        List<RemoteClusterReport> clusters) {
-    static TopologyReply of(FabricStatus status, List<RemoteClusterReport> clusters) {
-        var topology = FabricTopology.of(status);
-        return new TopologyReply(topology.at(), topology.sites(), topology.links(), clusters);
-    }
+    Instant at,
+    List<FabricTopology.Site> sites,
+    List<FabricTopology.PlannedTunnelLink> links,
+    List<RemoteClusterReport> clusters) {
+  static TopologyReply of(FabricStatus status, List<RemoteClusterReport> clusters) {
+    var topology = FabricTopology.of(status);
+    return new TopologyReply(topology.at(), topology.sites(), topology.links(), clusters);
+  }
 }

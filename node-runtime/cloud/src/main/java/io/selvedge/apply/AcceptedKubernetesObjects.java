@@ -19,48 +19,42 @@ import java.util.TreeSet;
 
 /** The Kubernetes objects that the authority last accepted, as the base of a predicted change. */
 record AcceptedKubernetesObjects(List<DeclaredObject> objects) {
-    AcceptedKubernetesObjects {
-        if (objects.isEmpty()) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "the authority has not stored any Kubernetes objects yet; for the cause, run:"
-                            + " selvedge doctor");
-        }
+  AcceptedKubernetesObjects {
+    if (objects.isEmpty()) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "the authority has not stored any Kubernetes objects yet; for the cause, run:"
+              + " selvedge doctor");
     }
+  }
 
-    /** Returns the objects after those of the given files were added or have replaced them. */
-    Snapshot with(ManifestChange change) {
-        var files = new DirectorySnapshot.Complete(change.put(), new TreeSet<>());
-        var added =
-                Snapshot.concat(
-                        files.files().keySet().stream()
-                                .map(file ->
-                                        ManifestReader.read(
-                                                file, ManifestInputReader.text(files, file), true))
-                                .toList());
-        var keys = new HashSet<String>();
-        added.declarations().forEach(each -> keys.add(each.key()));
-        var all = new ArrayList<>(objects);
-        all.removeIf(each -> keys.contains(each.key()));
-        all.addAll(added.declarations());
-        return new Snapshot(
-                all,
-                added.rejections().stream()
-                        .map(AcceptedKubernetesObjects::ignoreOtherKind)
-                        .toList());
-    }
+  /** Returns the objects after those of the given files were added or have replaced them. */
+  Snapshot with(ManifestChange change) {
+    var files = new DirectorySnapshot.Complete(change.put(), new TreeSet<>());
+    var added =
+        Snapshot.concat(
+            files.files().keySet().stream()
+                .map(file -> ManifestReader.read(file, ManifestInputReader.text(files, file), true))
+                .toList());
+    var keys = new HashSet<String>();
+    added.declarations().forEach(each -> keys.add(each.key()));
+    var all = new ArrayList<>(objects);
+    all.removeIf(each -> keys.contains(each.key()));
+    all.addAll(added.declarations());
+    return new Snapshot(
+        all, added.rejections().stream().map(AcceptedKubernetesObjects::ignoreOtherKind).toList());
+  }
 
-    /** Turns the error for a kind such as Deployment into a warning, as Kubernetes accepts it. */
-    private static Rejection ignoreOtherKind(Rejection rejection) {
-        var error = rejection.error();
-        if (!rejection.key().isEmpty() || error.category() != ManifestError.Category.UNKNOWN_KIND) {
-            return rejection;
-        }
-        var location =
-                new SourceLocation(error.file(), error.line(), error.column(), error.field());
-        return new Rejection(
-                "",
-                location.warning(error.problem(), "the prediction ignores this object"),
-                rejection.restriction());
+  /** Turns the error for a kind such as Deployment into a warning, as Kubernetes accepts it. */
+  private static Rejection ignoreOtherKind(Rejection rejection) {
+    var error = rejection.error();
+    if (!rejection.key().isEmpty() || error.category() != ManifestError.Category.UNKNOWN_KIND) {
+      return rejection;
     }
+    var location = new SourceLocation(error.file(), error.line(), error.column(), error.field());
+    return new Rejection(
+        "",
+        location.warning(error.problem(), "the prediction ignores this object"),
+        rejection.restriction());
+  }
 }

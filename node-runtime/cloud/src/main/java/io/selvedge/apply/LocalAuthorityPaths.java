@@ -31,84 +31,85 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param key the file with the authority's record signing key
  */
 public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories directories, Path key) {
-    /** The error for a command that changes manifest files, if the fabric has none. */
-    public static final String USE_KUBECTL =
-            "this fabric reads its desired state from Kubernetes; change it with 'kubectl apply' or 'kubectl delete', and then wait for the nodes with 'selvedge status --wait'";
+  /** The error for a command that changes manifest files, if the fabric has none. */
+  public static final String USE_KUBECTL =
+      "this fabric reads its desired state from Kubernetes; change it with 'kubectl apply' or"
+          + " 'kubectl delete', and then wait for the nodes with 'selvedge status --wait'";
 
-    /** Reads the locations from the configuration file of the cloud node. */
-    public static LocalAuthorityPaths of(Path config) {
-        var node = NodeSettings.load(config);
-        var authority = AuthoritySettings.of(node);
-        if (authority.directories() == null) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    ("%s sets neither intent.folder nor intent.kubernetes; use the"
-                                    + " configuration of the cloud node that reads the manifests")
-                            .formatted(config));
-        }
-        if (Files.notExists(authority.directories().state())) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    ("the authority directory %s is missing; see"
-                                    + " docs/how-to/back-up-and-restore.md to restore it")
-                            .formatted(authority.directories().state()));
-        }
-        return new LocalAuthorityPaths(node, authority.directories(), authority.key());
+  /** Reads the locations from the configuration file of the cloud node. */
+  public static LocalAuthorityPaths of(Path config) {
+    var node = NodeSettings.load(config);
+    var authority = AuthoritySettings.of(node);
+    if (authority.directories() == null) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          ("%s sets neither intent.folder nor intent.kubernetes; use the"
+                  + " configuration of the cloud node that reads the manifests")
+              .formatted(config));
     }
+    if (Files.notExists(authority.directories().state())) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          ("the authority directory %s is missing; see"
+                  + " docs/how-to/back-up-and-restore.md to restore it")
+              .formatted(authority.directories().state()));
+    }
+    return new LocalAuthorityPaths(node, authority.directories(), authority.key());
+  }
 
-    public ManifestDirectoryReader manifests() {
-        if (directories.cluster() != null) {
-            throw new CommandException(ExitCode.USAGE, USE_KUBECTL);
-        }
-        return new ManifestDirectoryReader(directories.intent());
+  public ManifestDirectoryReader manifests() {
+    if (directories.cluster() != null) {
+      throw new CommandException(ExitCode.USAGE, USE_KUBECTL);
     }
+    return new ManifestDirectoryReader(directories.intent());
+  }
 
-    /**
-     * Returns the builder of the desired state, initialized with the last valid manifests that the
-     * authority saved.
-     */
-    EffectiveIntentBuilder effectiveIntent() {
-        return new EffectiveIntentBuilder(directories.lastGood(), caching(HostResolver.system()));
-    }
+  /**
+   * Returns the builder of the desired state, initialized with the last valid manifests that the
+   * authority saved.
+   */
+  EffectiveIntentBuilder effectiveIntent() {
+    return new EffectiveIntentBuilder(directories.lastGood(), caching(HostResolver.system()));
+  }
 
-    /**
-     * Returns a resolver that resolves each host name only once, so that a changed DNS answer does
-     * not appear as part of a manifest change.
-     */
-    private static HostResolver caching(HostResolver resolver) {
-        var known = new ConcurrentHashMap<String, List<IpAddress>>();
-        return host -> {
-            var cached = known.get(host);
-            if (cached == null) {
-                cached = resolver.resolve(host);
-                known.put(host, cached);
-            }
-            return cached;
-        };
-    }
+  /**
+   * Returns a resolver that resolves each host name only once, so that a changed DNS answer does
+   * not appear as part of a manifest change.
+   */
+  private static HostResolver caching(HostResolver resolver) {
+    var known = new ConcurrentHashMap<String, List<IpAddress>>();
+    return host -> {
+      var cached = known.get(host);
+      if (cached == null) {
+        cached = resolver.resolve(host);
+        known.put(host, cached);
+      }
+      return cached;
+    };
+  }
 
-    /** Returns the path of the node's control socket. */
-    public Path socket() {
-        return node.socket();
-    }
+  /** Returns the path of the node's control socket. */
+  public Path socket() {
+    return node.socket();
+  }
 
-    RegistrationStore.Snapshot registered() throws IOException {
-        return new RegistrationStore(directories.registrations()).read();
-    }
+  RegistrationStore.Snapshot registered() throws IOException {
+    return new RegistrationStore(directories.registrations()).read();
+  }
 
-    /** Returns a snapshot of the fabric, built from the records that the node stores on disk. */
-    FabricSnapshot fabricSnapshot(RegistrationStore.Snapshot registered) throws IOException {
-        var identity = NodeIdentity.load(node.enrollment());
-        var stored = new ArrayList<>(identity.records());
-        var records = node.dataDir().resolve("records");
-        if (Files.isDirectory(records)) {
-            stored.addAll(FileRecordStore.peek(records, new RecordVerifier()));
-        }
-        return new FabricSnapshot(
-                identity.subject().cluster(),
-                identity.root(),
-                RecordSigningKeyFile.read(key).key(),
-                stored,
-                registered.byNode());
+  /** Returns a snapshot of the fabric, built from the records that the node stores on disk. */
+  FabricSnapshot fabricSnapshot(RegistrationStore.Snapshot registered) throws IOException {
+    var identity = NodeIdentity.load(node.enrollment());
+    var stored = new ArrayList<>(identity.records());
+    var records = node.dataDir().resolve("records");
+    if (Files.isDirectory(records)) {
+      stored.addAll(FileRecordStore.peek(records, new RecordVerifier()));
     }
+    return new FabricSnapshot(
+        identity.subject().cluster(),
+        identity.root(),
+        RecordSigningKeyFile.read(key).key(),
+        stored,
+        registered.byNode());
+  }
 }

@@ -19,22 +19,21 @@ import java.util.TreeSet;
  * @param file the file that stores one node name per line
  */
 record PendingRolloutNodes(Path file) {
-    private static final int MAX_FILE_BYTES = 4 << 20;
+  private static final int MAX_FILE_BYTES = 4 << 20;
 
-    SortedSet<String> nodes() throws IOException {
-        return Files.exists(file)
-                ? new TreeSet<>(BoundedFileReader.head(file, MAX_FILE_BYTES).lines().toList())
-                : new TreeSet<>();
-    }
+  SortedSet<String> nodes() throws IOException {
+    return Files.exists(file)
+        ? new TreeSet<>(BoundedFileReader.head(file, MAX_FILE_BYTES).lines().toList())
+        : new TreeSet<>();
+  }
 
-    /**
-     * Updates the list: removes the nodes that were checked, then adds those that are still
-     * pending.
-     */
-    void update(Collection<String> checked, Collection<String> pending) throws IOException {
-        var nodes = nodes();
-        nodes.removeAll(checked);
-        nodes.addAll(pending);
-        AtomicFile.writeSecret(file, String.join("\n", nodes));
-    }
+  /**
+   * Updates the list: removes the nodes that were checked, then adds those that are still pending.
+   */
+  void update(Collection<String> checked, Collection<String> pending) throws IOException {
+    var nodes = nodes();
+    nodes.removeAll(checked);
+    nodes.addAll(pending);
+    AtomicFile.writeSecret(file, String.join("\n", nodes));
+  }
 }

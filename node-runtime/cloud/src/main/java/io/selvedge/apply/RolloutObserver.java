@@ -12,32 +12,31 @@ import java.util.List;
 
 /** Reports the progress of a rollout, as seen by the cloud node that reads the manifests. */
 public interface RolloutObserver {
-    /**
-     * The part of {@code /v1/status} that a rollout needs.
-     *
-     * @param desired the hash of the desired state that the authority has accepted
-     */
-    record DesiredStateStatus(String desired, List<Problem> problems) {}
+  /**
+   * The part of {@code /v1/status} that a rollout needs.
+   *
+   * @param desired the hash of the desired state that the authority has accepted
+   */
+  record DesiredStateStatus(String desired, List<Problem> problems) {}
 
-    DesiredStateStatus status() throws IOException;
+  DesiredStateStatus status() throws IOException;
 
-    /** Returns the health of all nodes, as reported by the {@code checks} query. */
-    FabricHealth checks() throws IOException;
+  /** Returns the health of all nodes, as reported by the {@code checks} query. */
+  FabricHealth checks() throws IOException;
 
-    /** Returns an observer that queries a cloud node through its Unix socket. */
-    static RolloutObserver on(Path socket) {
-        return new RolloutObserver() {
-            @Override
-            public DesiredStateStatus status() throws IOException {
-                return Json.fromTree(
-                        NodeSocketClient.line(socket, "GET /v1/status"), DesiredStateStatus.class);
-            }
+  /** Returns an observer that queries a cloud node through its Unix socket. */
+  static RolloutObserver on(Path socket) {
+    return new RolloutObserver() {
+      @Override
+      public DesiredStateStatus status() throws IOException {
+        return Json.fromTree(
+            NodeSocketClient.line(socket, "GET /v1/status"), DesiredStateStatus.class);
+      }
 
-            @Override
-            public FabricHealth checks() throws IOException {
-                return Json.fromTree(
-                        NodeSocketClient.line(socket, "GET /v1/checks"), FabricHealth.class);
-            }
-        };
-    }
+      @Override
+      public FabricHealth checks() throws IOException {
+        return Json.fromTree(NodeSocketClient.line(socket, "GET /v1/checks"), FabricHealth.class);
+      }
+    };
+  }
 }

@@ -16,34 +16,32 @@ import java.util.TreeSet;
  * like ordinary Kubernetes nodes, which may be unintended.
  */
 final class UnlabelledNodeWarning {
-    private static final int MAX_LISTED_NODES = 10;
+  private static final int MAX_LISTED_NODES = 10;
 
-    private UnlabelledNodeWarning() {}
+  private UnlabelledNodeWarning() {}
 
-    /**
-     * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if
-     * there are none.
-     */
-    static List<String> warnings(Collection<NodeIntent> before, Collection<NodeIntent> after) {
-        var names = names(after);
-        names.removeAll(names(before));
-        if (names.isEmpty()) {
-            return List.of();
-        }
-
-        return List.of(
-                "these nodes have no %s label and are treated as cloud nodes: %s"
-                        .formatted(
-                                NodeManifestParser.EDGE,
-                                Texts.abbreviate(names, MAX_LISTED_NODES)));
+  /**
+   * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if there
+   * are none.
+   */
+  static List<String> warnings(Collection<NodeIntent> before, Collection<NodeIntent> after) {
+    var names = names(after);
+    names.removeAll(names(before));
+    if (names.isEmpty()) {
+      return List.of();
     }
 
-    private static SortedSet<String> names(Collection<NodeIntent> nodes) {
-        var names = new TreeSet<String>();
-        nodes.stream()
-                .filter(node -> !node.roles().contains(Role.EDGE))
-                .filter(node -> !node.roles().contains(Role.CONNECTOR))
-                .forEach(node -> names.add(node.name()));
-        return names;
-    }
+    return List.of(
+        "these nodes have no %s label and are treated as cloud nodes: %s"
+            .formatted(NodeManifestParser.EDGE, Texts.abbreviate(names, MAX_LISTED_NODES)));
+  }
+
+  private static SortedSet<String> names(Collection<NodeIntent> nodes) {
+    var names = new TreeSet<String>();
+    nodes.stream()
+        .filter(node -> !node.roles().contains(Role.EDGE))
+        .filter(node -> !node.roles().contains(Role.CONNECTOR))
+        .forEach(node -> names.add(node.name()));
+    return names;
+  }
 }

@@ -24,84 +24,83 @@ import java.util.List;
  * @param notes warnings about content that is valid but may be unintended
  */
 public record ValidationResult(List<String> errors, String successMessage, List<String> notes) {
-    /**
-     * The address to which every DNS host name resolves during offline validation. Real lookups are
-     * skipped, because the names only have to resolve on the authority's host.
-     */
-    private static final IpAddress PLACEHOLDER_ADDRESS = IpAddress.parse("203.0.113.1");
+  /**
+   * The address to which every DNS host name resolves during offline validation. Real lookups are
+   * skipped, because the names only have to resolve on the authority's host.
+   */
+  private static final IpAddress PLACEHOLDER_ADDRESS = IpAddress.parse("203.0.113.1");
 
-    public ValidationResult {
-        errors = List.copyOf(errors);
-        notes = List.copyOf(notes);
+  public ValidationResult {
+    errors = List.copyOf(errors);
+    notes = List.copyOf(notes);
+  }
+
+  /**
+   * Validates manifests on their own, without an authority. Consistency between objects is checked
+   * only if the manifests include a Fabric.
+   */
+  public static ValidationResult standalone(Path path) throws IOException {
+
+    var files = ManifestInputReader.standalone(path);
+    if (!(new ManifestDirectoryReader(path).declared(files)
+        instanceof IntentSourceReadResult.Snapshot whole)) {
+      throw new IllegalStateException(
+          "internal error: the manifest files were read, but parsing them returned no"
+              + " set of objects to validate");
     }
-
-    /**
-     * Validates manifests on their own, without an authority. Consistency between objects is
-     * checked only if the manifests include a Fabric.
-     */
-    public static ValidationResult standalone(Path path) throws IOException {
-
-        var files = ManifestInputReader.standalone(path);
-        if (!(new ManifestDirectoryReader(path).declared(files)
-                instanceof IntentSourceReadResult.Snapshot whole)) {
-            throw new IllegalStateException(
-                    "internal error: the manifest files were read, but parsing them returned no"
-                            + " set of objects to validate");
-        }
-        var nodes =
-                whole.declarations().stream()
-                        .filter(OfNode.class::isInstance)
-                        .map(node -> ((OfNode) node).node())
-                        .toList();
-        var notes = UnlabelledNodeWarning.warnings(List.of(), nodes);
-        boolean fabric = whole.declarations().stream().anyMatch(OfFabric.class::isInstance);
-        if (!fabric) {
-            return of(
-                    whole.rejections().stream().map(each -> each.error()).toList(),
-                    "%s is valid on its own; use --config to check it against the other manifests"
-                            .formatted(ManifestInputReader.name(path)),
-                    notes);
-        }
-        var name = String.valueOf(path.getFileName());
-        var result =
-                EffectiveIntentBuilder.assembleWithoutFallback(
-                        name, whole, _ -> List.of(PLACEHOLDER_ADDRESS));
-        return of(
-                result.errors(),
-                ManifestInputReader.name(path) + " is a valid fabric configuration",
-                notes);
+    var nodes =
+        whole.declarations().stream()
+            .filter(OfNode.class::isInstance)
+            .map(node -> ((OfNode) node).node())
+            .toList();
+    var notes = UnlabelledNodeWarning.warnings(List.of(), nodes);
+    boolean fabric = whole.declarations().stream().anyMatch(OfFabric.class::isInstance);
+    if (!fabric) {
+      return of(
+          whole.rejections().stream().map(each -> each.error()).toList(),
+          "%s is valid on its own; use --config to check it against the other manifests"
+              .formatted(ManifestInputReader.name(path)),
+          notes);
     }
+    var name = String.valueOf(path.getFileName());
+    var result =
+        EffectiveIntentBuilder.assembleWithoutFallback(
+            name, whole, _ -> List.of(PLACEHOLDER_ADDRESS));
+    return of(
+        result.errors(),
+        ManifestInputReader.name(path) + " is a valid fabric configuration",
+        notes);
+  }
 
-    /** Validates a proposed change in the same way as the authority would. */
-    public static ValidationResult of(ProposedManifestChange proposal) {
-        return new ValidationResult(
-                format(proposal.errors()),
-                "the change is valid; the authority would accept it",
-                proposal.notes());
-    }
+  /** Validates a proposed change in the same way as the authority would. */
+  public static ValidationResult of(ProposedManifestChange proposal) {
+    return new ValidationResult(
+        format(proposal.errors()),
+        "the change is valid; the authority would accept it",
+        proposal.notes());
+  }
 
-    /** Validates the manifests that the authority currently reads. */
-    public static ValidationResult of(LocalAuthorityPaths location) {
-        var proposal = ProposedManifestChange.of(location, ManifestChange.NONE);
-        return of(
-                proposal.current().errors(),
-                "all manifests in %s are valid".formatted(location.directories().intent()),
-                List.of());
-    }
+  /** Validates the manifests that the authority currently reads. */
+  public static ValidationResult of(LocalAuthorityPaths location) {
+    var proposal = ProposedManifestChange.of(location, ManifestChange.NONE);
+    return of(
+        proposal.current().errors(),
+        "all manifests in %s are valid".formatted(location.directories().intent()),
+        List.of());
+  }
 
-    /** Returns a result that lists the warnings among the given errors as notes. */
-    private static ValidationResult of(
-            List<ManifestError> errors, String successMessage, List<String> notes) {
-        var allNotes =
-                Immutable.concat(
-                        notes, format(errors.stream().filter(ManifestError::isWarning).toList()));
-        return new ValidationResult(
-                format(errors.stream().filter(error -> !error.isWarning()).toList()),
-                successMessage,
-                allNotes);
-    }
+  /** Returns a result that lists the warnings among the given errors as notes. */
+  private static ValidationResult of(
+      List<ManifestError> errors, String successMessage, List<String> notes) {
+    var allNotes =
+        Immutable.concat(notes, format(errors.stream().filter(ManifestError::isWarning).toList()));
+    return new ValidationResult(
+        format(errors.stream().filter(error -> !error.isWarning()).toList()),
+        successMessage,
+        allNotes);
+  }
 
-    private static List<String> format(Collection<ManifestError> errors) {
-        return errors.stream().sorted().map(ManifestError::toString).toList();
-    }
+  private static List<String> format(Collection<ManifestError> errors) {
+    return errors.stream().sorted().map(ManifestError::toString).toList();
+  }
 }

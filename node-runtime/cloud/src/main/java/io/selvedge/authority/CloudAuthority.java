@@ -79,386 +79,366 @@ import org.slf4j.LoggerFactory;
  * nodes load this class.
  */
 public final class CloudAuthority implements NodeAuthority {
-    private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
+  private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
 
-    private final Journal journal;
-    private final ShardedEntities entities;
-    private final AkkaClusterComponent component;
-    private final AuditApi audit;
-    private final ConsoleServer console;
-    private final AuditStatusReader statusReader;
-    private final @Nullable IntentController controller;
-    private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
-    private volatile OfflineEdges offline = OfflineEdges.NONE;
-    private volatile BiConsumer<OfflineEdges, Set<String>> revoker = (_, _) -> {};
+  private final Journal journal;
+  private final ShardedEntities entities;
+  private final AkkaClusterComponent component;
+  private final AuditApi audit;
+  private final ConsoleServer console;
+  private final AuditStatusReader statusReader;
+  private final @Nullable IntentController controller;
+  private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
+  private volatile OfflineEdges offline = OfflineEdges.NONE;
+  private volatile BiConsumer<OfflineEdges, Set<String>> revoker = (_, _) -> {};
 
-    private CloudAuthority(
-            Journal journal,
-            ShardedEntities entities,
-            AkkaClusterComponent component,
-            AuditApi audit,
-            ConsoleServer console,
-            AuditStatusReader statusReader,
-            @Nullable IntentController controller) {
-        this.journal = journal;
-        this.entities = entities;
-        this.component = component;
-        this.audit = audit;
-        this.console = console;
-        this.statusReader = statusReader;
-        this.controller = controller;
+  private CloudAuthority(
+      Journal journal,
+      ShardedEntities entities,
+      AkkaClusterComponent component,
+      AuditApi audit,
+      ConsoleServer console,
+      AuditStatusReader statusReader,
+      @Nullable IntentController controller) {
+    this.journal = journal;
+    this.entities = entities;
+    this.component = component;
+    this.audit = audit;
+    this.console = console;
+    this.statusReader = statusReader;
+    this.controller = controller;
+  }
+
+  /**
+   * The parameters for opening an authority.
+   *
+   * @param cloudNodes the names of all cloud nodes, including this one
+   * @param key the file with the authority's record signing key, which only its owner may be able
+   *     to read
+   * @param directories the authority's directories, or null if this node does not read manifests
+   * @param retention applies only if this node reads manifests
+   */
+  public record Parameters(
+      String cluster,
+      String node,
+      SortedSet<String> cloudNodes,
+      Path key,
+      JournalSettings journal,
+      ApiParameters api,
+      @Nullable AuthorityDirectories directories,
+      CloudNodeDiscoverySources peers,
+      AuditRetention retention) {}
+
+  /**
+   * The listen address and callbacks of this node's HTTPS API.
+   *
+   * @param isAuthorized authorizes a client certificate issued by the fabric's CA; must be
+   *     thread-safe
+   * @param lastSeen supplies the time of each node's last response to this node, by node name; must
+   *     be thread-safe
+   * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
+   */
+  public record ApiParameters(
+      IpAddress address,
+      int port,
+      TlsStores stores,
+      Predicate<X509Certificate> isAuthorized,
+      Supplier<Map<String, Instant>> lastSeen,
+      Function<DiagnosticsRequest, ApiResponse> diagnostics) {}
+
+  /**
+   * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
+   *
+   * @param publish receives the records that local entities publish; must not block
+   * @throws IOException if the authority cannot start; the message suggests a fix, and a later
+   *     attempt may succeed
+   */
+  public static CloudAuthority open(
+      Parameters parameters,
+      ClusterSetRecordLookup records,
+      Consumer<List<SignedRecord>> publish,
+      ObjectListener objects)
+      throws IOException {
+    var signer =
+        RecordSigningKeyFile.read(
+            parameters.key(), "copy the authority's signing key to this path on every cloud node");
+    var cores = new EntityFactory(parameters.cluster(), signer);
+    var modeCheck =
+        new CloudNodeCountCheck(parameters.cluster(), parameters.node(), parameters.cloudNodes());
+    var api = parameters.api();
+    var tls = new ReloadingTlsContext(api.stores());
+    try {
+      var journal = Journal.open(parameters.journal(), modeCheck);
+      var batcher = new RecordBatcher();
+      batcher.addListener(publish);
+      var entities = new ShardedEntities(journal, cores, batcher::add);
+      var progress = new AtomicReference<>(IntentController.Progress.NONE);
+      var pruning =
+          new JournalPruningScheduler(journal, parameters.retention(), InstantSource.system());
+      Supplier<InMemoryAuthorityStatus> live =
+          () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
+      var trail = new JdbcAuditTrail(journal.reads());
+      var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
+      var status =
+          parameters.directories() == null ? null : status(parameters.directories(), api, trail);
+      var controller =
+          parameters.directories() == null
+              ? null
+              : IntentController.start(
+                  parameters.directories(),
+                  cores,
+                  entities,
+                  records,
+                  publish,
+                  status,
+                  objects,
+                  now -> {
+                    var before = progress.getAndSet(now);
+                    if (!Objects.equals(before.manifestHash(), now.manifestHash())
+                        || !before.keys().equals(now.keys())) {
+                      batcher.flush();
+                    }
+                  });
+      if (controller != null) {
+        batcher.addListener(controller::onPublished);
+      }
+      var component =
+          entities
+              .sharding()
+              .and(controller == null ? AkkaClusterComponent.NONE : controller.retryOnStart())
+              .and(
+                  new AuditProjections(
+                      journal, () -> controller != null && controller.isStarting()))
+              .and(createEndpoints(parameters, tls, audit, journal));
+      if (controller != null) {
+        component = component.and(pruning);
+      }
+      if (status != null) {
+        component = component.and(new SingletonLeaderElection("kubernetes-status", status::leader));
+      }
+      var statusReader = new JdbcAuditStatusReader(journal.reads());
+      var console =
+          new ConsoleServer(
+              new ConsoleDataSources(
+                  parameters.cluster(),
+                  parameters.node(),
+                  statusReader,
+                  live,
+                  audit::get,
+                  api.diagnostics(),
+                  () -> grantedNodes(records.view().get()),
+                  () -> controller == null ? null : controller.intent(),
+                  InstantSource.system()),
+              ConsoleServer.DEFAULT_PORT);
+      var authority =
+          new CloudAuthority(
+              journal, entities, component, audit, console, statusReader, controller);
+      if (controller != null) {
+        authority.runInBackground(
+            "outages",
+            new OutageMonitor(
+                trail,
+                entities,
+                records.view(),
+                controller::intent,
+                api.lastSeen(),
+                edges -> authority.offline = edges,
+                (edges, reached) -> authority.revoker.accept(edges, reached)));
+      }
+      return authority;
+    } catch (JournalException failure) {
+      throw new IOException(failure.getMessage(), failure);
     }
+  }
 
-    /**
-     * The parameters for opening an authority.
-     *
-     * @param cloudNodes the names of all cloud nodes, including this one
-     * @param key the file with the authority's record signing key, which only its owner may be able
-     *     to read
-     * @param directories the authority's directories, or null if this node does not read manifests
-     * @param retention applies only if this node reads manifests
-     */
-    public record Parameters(
-            String cluster,
-            String node,
-            SortedSet<String> cloudNodes,
-            Path key,
-            JournalSettings journal,
-            ApiParameters api,
-            @Nullable AuthorityDirectories directories,
-            CloudNodeDiscoverySources peers,
-            AuditRetention retention) {}
+  /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
+  private static AkkaClusterComponent createEndpoints(
+      Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
+    var api = parameters.api();
+    var bootstrap =
+        new AkkaClusterBootstrap(
+            new AkkaClusterBootstrap.ManagementEndpoint(api.address(), api.port(), tls),
+            parameters.peers(),
+            journal.membership()::claimForming);
+    return new AuthorityApi(
+            audit, bootstrap::routes, api.address(), api.port(), tls, api.isAuthorized())
+        .and(bootstrap);
+  }
 
-    /**
-     * The listen address and callbacks of this node's HTTPS API.
-     *
-     * @param isAuthorized authorizes a client certificate issued by the fabric's CA; must be
-     *     thread-safe
-     * @param lastSeen supplies the time of each node's last response to this node, by node name;
-     *     must be thread-safe
-     * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
-     */
-    public record ApiParameters(
-            IpAddress address,
-            int port,
-            TlsStores stores,
-            Predicate<X509Certificate> isAuthorized,
-            Supplier<Map<String, Instant>> lastSeen,
-            Function<DiagnosticsRequest, ApiResponse> diagnostics) {}
+  /**
+   * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes.
+   * Returns null otherwise.
+   */
+  private static @Nullable KubeStatusWriter status(
+      AuthorityDirectories directories, ApiParameters api, JdbcAuditTrail trail) {
+    var cluster = directories.cluster();
+    return cluster == null
+        ? null
+        : KubeStatusWriter.start(
+            cluster.access(),
+            new KubeStatusWriter.NodeHealthSource(
+                api.diagnostics(), api.lastSeen(), trail::healthVersion),
+            LoopClock.SYSTEM);
+  }
 
-    /**
-     * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
-     *
-     * @param publish receives the records that local entities publish; must not block
-     * @throws IOException if the authority cannot start; the message suggests a fix, and a later
-     *     attempt may succeed
-     */
-    public static CloudAuthority open(
-            Parameters parameters,
-            ClusterSetRecordLookup records,
-            Consumer<List<SignedRecord>> publish,
-            ObjectListener objects)
-            throws IOException {
-        var signer =
-                RecordSigningKeyFile.read(
-                        parameters.key(),
-                        "copy the authority's signing key to this path on every cloud node");
-        var cores = new EntityFactory(parameters.cluster(), signer);
-        var modeCheck =
-                new CloudNodeCountCheck(
-                        parameters.cluster(), parameters.node(), parameters.cloudNodes());
-        var api = parameters.api();
-        var tls = new ReloadingTlsContext(api.stores());
-        try {
-            var journal = Journal.open(parameters.journal(), modeCheck);
-            var batcher = new RecordBatcher();
-            batcher.addListener(publish);
-            var entities = new ShardedEntities(journal, cores, batcher::add);
-            var progress = new AtomicReference<>(IntentController.Progress.NONE);
-            var pruning =
-                    new JournalPruningScheduler(
-                            journal, parameters.retention(), InstantSource.system());
-            Supplier<InMemoryAuthorityStatus> live =
-                    () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
-            var trail = new JdbcAuditTrail(journal.reads());
-            var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
-            var status =
-                    parameters.directories() == null
-                            ? null
-                            : status(parameters.directories(), api, trail);
-            var controller =
-                    parameters.directories() == null
-                            ? null
-                            : IntentController.start(
-                                    parameters.directories(),
-                                    cores,
-                                    entities,
-                                    records,
-                                    publish,
-                                    status,
-                                    objects,
-                                    now -> {
-                                        var before = progress.getAndSet(now);
-                                        if (!Objects.equals(
-                                                        before.manifestHash(), now.manifestHash())
-                                                || !before.keys().equals(now.keys())) {
-                                            batcher.flush();
-                                        }
-                                    });
-            if (controller != null) {
-                batcher.addListener(controller::onPublished);
-            }
-            var component =
-                    entities.sharding()
-                            .and(
-                                    controller == null
-                                            ? AkkaClusterComponent.NONE
-                                            : controller.retryOnStart())
-                            .and(
-                                    new AuditProjections(
-                                            journal,
-                                            () -> controller != null && controller.isStarting()))
-                            .and(createEndpoints(parameters, tls, audit, journal));
-            if (controller != null) {
-                component = component.and(pruning);
-            }
-            if (status != null) {
-                component =
-                        component.and(
-                                new SingletonLeaderElection("kubernetes-status", status::leader));
-            }
-            var statusReader = new JdbcAuditStatusReader(journal.reads());
-            var console =
-                    new ConsoleServer(
-                            new ConsoleDataSources(
-                                    parameters.cluster(),
-                                    parameters.node(),
-                                    statusReader,
-                                    live,
-                                    audit::get,
-                                    api.diagnostics(),
-                                    () -> grantedNodes(records.view().get()),
-                                    () -> controller == null ? null : controller.intent(),
-                                    InstantSource.system()),
-                            ConsoleServer.DEFAULT_PORT);
-            var authority =
-                    new CloudAuthority(
-                            journal, entities, component, audit, console, statusReader, controller);
-            if (controller != null) {
-                authority.runInBackground(
-                        "outages",
-                        new OutageMonitor(
-                                trail,
-                                entities,
-                                records.view(),
-                                controller::intent,
-                                api.lastSeen(),
-                                edges -> authority.offline = edges,
-                                (edges, reached) -> authority.revoker.accept(edges, reached)));
-            }
-            return authority;
-        } catch (JournalException failure) {
-            throw new IOException(failure.getMessage(), failure);
+  /** Returns the nodes that have a grant, without the health that only the audit log has. */
+  private static List<FabricStatus.Node> grantedNodes(View view) {
+    var now = Instant.now();
+    return view.nodeGrants()
+        .map(grant ->
+            new FabricStatus.Node(
+                grant.name(),
+                grant.name(),
+                now,
+                Texts.of(grant.roles()),
+                grant.site(),
+                grant.zone(),
+                grant.region(),
+                List.of(),
+                grant.fabricAddress().toString(),
+                Texts.of(grant.podCidrs()),
+                null,
+                null))
+        .sorted(Comparator.comparing(FabricStatus.Node::name))
+        .toList();
+  }
+
+  private static InMemoryAuthorityStatus liveStatus(
+      Map<String, Instant> lastSeen,
+      IntentController.Progress progress,
+      JournalPruningScheduler pruning) {
+    var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
+    return new InMemoryAuthorityStatus(lastSeen, problems.toList(), progress.manifestHash());
+  }
+
+  @Override
+  public Map<String, NodeCheckResult> reportedHealth() {
+    var results = new HashMap<String, NodeCheckResult>();
+    try {
+      for (var node : statusReader.current(Instant.now()).nodes()) {
+        var health = node.health();
+        if (health != null) {
+          results.put(
+              node.name(), NodeCheckResult.reported(node.name(), health.state(), health.cause()));
         }
+      }
+    } catch (AuditUnavailableException unavailable) {
+      return Map.of();
     }
+    return results;
+  }
 
-    /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
-    private static AkkaClusterComponent createEndpoints(
-            Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
-        var api = parameters.api();
-        var bootstrap =
-                new AkkaClusterBootstrap(
-                        new AkkaClusterBootstrap.ManagementEndpoint(api.address(), api.port(), tls),
-                        parameters.peers(),
-                        journal.membership()::claimForming);
-        return new AuthorityApi(
-                        audit,
-                        bootstrap::routes,
-                        api.address(),
-                        api.port(),
-                        tls,
-                        api.isAuthorized())
-                .and(bootstrap);
-    }
+  @Override
+  public OfflineEdges offlineEdges() {
+    return offline;
+  }
 
-    /**
-     * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes.
-     * Returns null otherwise.
-     */
-    private static @Nullable KubeStatusWriter status(
-            AuthorityDirectories directories, ApiParameters api, JdbcAuditTrail trail) {
-        var cluster = directories.cluster();
-        return cluster == null
-                ? null
-                : KubeStatusWriter.start(
-                        cluster.access(),
-                        new KubeStatusWriter.NodeHealthSource(
-                                api.diagnostics(), api.lastSeen(), trail::healthVersion),
-                        LoopClock.SYSTEM);
-    }
+  @Override
+  public ReportSink reports() {
+    var sink = new EntityReportSink(entities, InstantSource.system());
+    // Reject node reports while the entities publish the records that tunnels need. No report
+    // is lost, because nodes resend rejected reports.
+    return (node, message) ->
+        controller != null && controller.defersReports()
+            ? CompletableFuture.failedFuture(
+                new RejectedExecutionException("the authority is applying the desired state"))
+            : sink.submit(node, message);
+  }
 
-    /** Returns the nodes that have a grant, without the health that only the audit log has. */
-    private static List<FabricStatus.Node> grantedNodes(View view) {
-        var now = Instant.now();
-        return view.nodeGrants()
-                .map(grant ->
-                        new FabricStatus.Node(
-                                grant.name(),
-                                grant.name(),
-                                now,
-                                Texts.of(grant.roles()),
-                                grant.site(),
-                                grant.zone(),
-                                grant.region(),
-                                List.of(),
-                                grant.fabricAddress().toString(),
-                                Texts.of(grant.podCidrs()),
-                                null,
-                                null))
-                .sorted(Comparator.comparing(FabricStatus.Node::name))
-                .toList();
-    }
+  @Override
+  public AkkaClusterComponent component() {
+    return component;
+  }
 
-    private static InMemoryAuthorityStatus liveStatus(
-            Map<String, Instant> lastSeen,
-            IntentController.Progress progress,
-            JournalPruningScheduler pruning) {
-        var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
-        return new InMemoryAuthorityStatus(lastSeen, problems.toList(), progress.manifestHash());
-    }
+  @Override
+  public String answer(String line) {
+    return switch (line) {
+      case ConsoleServer.LINK_REQUEST -> console.newLink(true);
+      case ConsoleServer.SPARE_LINK_REQUEST -> console.newLink(false);
+      default -> audit.line(line);
+    };
+  }
 
-    @Override
-    public Map<String, NodeCheckResult> reportedHealth() {
-        var results = new HashMap<String, NodeCheckResult>();
-        try {
-            for (var node : statusReader.current(Instant.now()).nodes()) {
-                var health = node.health();
-                if (health != null) {
-                    results.put(
-                            node.name(),
-                            NodeCheckResult.reported(node.name(), health.state(), health.cause()));
-                }
-            }
-        } catch (AuditUnavailableException unavailable) {
-            return Map.of();
-        }
-        return results;
-    }
+  @Override
+  public Optional<String> absenceReason(String name) {
+    return controller == null ? Optional.empty() : controller.absenceReason(name);
+  }
 
-    @Override
-    public OfflineEdges offlineEdges() {
-        return offline;
-    }
+  @Override
+  public List<Problem> problems() {
+    return controller == null ? List.of() : controller.problems();
+  }
 
-    @Override
-    public ReportSink reports() {
-        var sink = new EntityReportSink(entities, InstantSource.system());
-        // Reject node reports while the entities publish the records that tunnels need. No report
-        // is lost, because nodes resend rejected reports.
-        return (node, message) ->
-                controller != null && controller.defersReports()
-                        ? CompletableFuture.failedFuture(
-                                new RejectedExecutionException(
-                                        "the authority is applying the desired state"))
-                        : sink.submit(node, message);
-    }
+  @Override
+  public Optional<StaleIntentReasons> intentSource() {
+    return Optional.ofNullable(controller).map(IntentController::sourceState);
+  }
 
-    @Override
-    public AkkaClusterComponent component() {
-        return component;
-    }
+  /**
+   * Returns the intent in effect, or null if the manifests have not been read yet or this node does
+   * not read them.
+   */
+  @Override
+  public @Nullable Intent intent() {
+    return controller == null ? null : controller.intent();
+  }
 
-    @Override
-    public String answer(String line) {
-        return switch (line) {
-            case ConsoleServer.LINK_REQUEST -> console.newLink(true);
-            case ConsoleServer.SPARE_LINK_REQUEST -> console.newLink(false);
-            default -> audit.line(line);
-        };
+  /** Sets the conditions of the cluster set that are written to Kubernetes. Does not block. */
+  public void updateClusterSet(MemberClusterConditions status) {
+    if (controller != null) {
+      controller.updateClusterSet(status);
     }
+  }
 
-    @Override
-    public Optional<String> absenceReason(String name) {
-        return controller == null ? Optional.empty() : controller.absenceReason(name);
+  /** Sets the derived Services that are added to an intent from a directory of manifests. */
+  public void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
+    if (controller != null) {
+      controller.updateDerivedServices(request);
     }
+  }
 
-    @Override
-    public List<Problem> problems() {
-        return controller == null ? List.of() : controller.problems();
-    }
+  /**
+   * Sets the receiver of the current outages and of the names of the nodes that the cloud reaches.
+   * It is called about once a minute or more often, but only while the authority works.
+   */
+  public void setOfflineEdgeRevoker(BiConsumer<OfflineEdges, Set<String>> receiver) {
+    revoker = receiver;
+  }
 
-    @Override
-    public Optional<StaleIntentReasons> intentSource() {
-        return Optional.ofNullable(controller).map(IntentController::sourceState);
-    }
+  /** Offers the console to the pod for viewers, through sockets in a directory. */
+  public void shareConsole(Path directory) {
+    runInBackground("console-sockets", () -> console.share(directory));
+  }
 
-    /**
-     * Returns the intent in effect, or null if the manifests have not been read yet or this node
-     * does not read them.
-     */
-    @Override
-    public @Nullable Intent intent() {
-        return controller == null ? null : controller.intent();
-    }
+  /** Returns whether this cloud node is currently the one that writes status to Kubernetes. */
+  public boolean isStatusWriter() {
+    return controller != null && controller.isStatusWriter();
+  }
 
-    /** Sets the conditions of the cluster set that are written to Kubernetes. Does not block. */
-    public void updateClusterSet(MemberClusterConditions status) {
-        if (controller != null) {
-            controller.updateClusterSet(status);
-        }
-    }
+  /**
+   * Returns the directory of the journal's database file if a failed write has closed that file, or
+   * null otherwise. See {@link Journal#closedFile}.
+   */
+  public @Nullable Path closedFile() {
+    return journal.closedFile();
+  }
 
-    /** Sets the derived Services that are added to an intent from a directory of manifests. */
-    public void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
-        if (controller != null) {
-            controller.updateDerivedServices(request);
-        }
-    }
+  /** Runs a background task on a virtual thread, which is interrupted when the authority closes. */
+  public void runInBackground(String name, Runnable task) {
+    backgroundThreads.add(Thread.ofVirtual().name(name).start(task));
+  }
 
-    /**
-     * Sets the receiver of the current outages and of the names of the nodes that the cloud
-     * reaches. It is called about once a minute or more often, but only while the authority works.
-     */
-    public void setOfflineEdgeRevoker(BiConsumer<OfflineEdges, Set<String>> receiver) {
-        revoker = receiver;
+  @Override
+  public void close() {
+    console.close();
+    backgroundThreads.forEach(Thread::interrupt);
+    if (controller != null) {
+      controller.close();
     }
-
-    /** Offers the console to the pod for viewers, through sockets in a directory. */
-    public void shareConsole(Path directory) {
-        runInBackground("console-sockets", () -> console.share(directory));
+    try {
+      journal.close();
+    } catch (JournalException failure) {
+      LOG.debug("failed to close the journal cleanly", failure);
     }
-
-    /** Returns whether this cloud node is currently the one that writes status to Kubernetes. */
-    public boolean isStatusWriter() {
-        return controller != null && controller.isStatusWriter();
-    }
-
-    /**
-     * Returns the directory of the journal's database file if a failed write has closed that file,
-     * or null otherwise. See {@link Journal#closedFile}.
-     */
-    public @Nullable Path closedFile() {
-        return journal.closedFile();
-    }
-
-    /**
-     * Runs a background task on a virtual thread, which is interrupted when the authority closes.
-     */
-    public void runInBackground(String name, Runnable task) {
-        backgroundThreads.add(Thread.ofVirtual().name(name).start(task));
-    }
-
-    @Override
-    public void close() {
-        console.close();
-        backgroundThreads.forEach(Thread::interrupt);
-        if (controller != null) {
-            controller.close();
-        }
-        try {
-            journal.close();
-        } catch (JournalException failure) {
-            LOG.debug("failed to close the journal cleanly", failure);
-        }
-    }
+  }
 }

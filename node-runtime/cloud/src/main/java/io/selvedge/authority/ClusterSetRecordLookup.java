@@ -27,48 +27,49 @@ import java.util.function.Supplier;
  * @param view supplies the node's current view
  */
 public record ClusterSetRecordLookup(Supplier<View> view, RecordLookup lookup) {
-    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Returns the trust bundle and the revocations that this cluster's profile embeds. */
-    public List<SignedRecord> trust(View current)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        return LocalClusterProfileBuilder.trustRecords(
-                current, signedBy(LocalClusterProfileBuilder.trustWriters(current)));
-    }
+  /** Returns the trust bundle and the revocations that this cluster's profile embeds. */
+  public List<SignedRecord> trust(View current)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return LocalClusterProfileBuilder.trustRecords(
+        current, signedBy(LocalClusterProfileBuilder.trustWriters(current)));
+  }
 
-    /**
-     * Returns the host's profiles and the current admissions of all clusters. The list is empty if
-     * this cluster is not admitted.
-     */
-    public List<SignedRecord> hostRecords()
-            throws InterruptedException, ExecutionException, TimeoutException {
-        var clusterSet = view.get().clusterSet();
-        var host = clusterSet.clusters().get(clusterSet.host());
-        return host == null
-                ? List.of()
-                : signedBy(host.authorities()).stream()
-                        .filter(record -> JoinedHostCluster.isForMembers(record, host.name()))
-                        .sorted(Comparator.comparing(SignedRecord::slot))
-                        .toList();
-    }
+  /**
+   * Returns the host's profiles and the current admissions of all clusters. The list is empty if
+   * this cluster is not admitted.
+   */
+  public List<SignedRecord> hostRecords()
+      throws InterruptedException, ExecutionException, TimeoutException {
+    var clusterSet = view.get().clusterSet();
+    var host = clusterSet.clusters().get(clusterSet.host());
+    return host == null
+        ? List.of()
+        : signedBy(host.authorities()).stream()
+            .filter(record -> JoinedHostCluster.isForMembers(record, host.name()))
+            .sorted(Comparator.comparing(SignedRecord::slot))
+            .toList();
+  }
 
-    /** Returns the profiles that the authorities of an admitted cluster have signed. */
-    List<SignedRecord> profiles(TrustedMemberCluster cluster)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        return signedBy(cluster.authorities()).stream()
-                .filter(record -> record.scope().equals(new Scope.OfMemberCluster(cluster.name())))
-                .toList();
-    }
+  /** Returns the profiles that the authorities of an admitted cluster have signed. */
+  List<SignedRecord> profiles(TrustedMemberCluster cluster)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return signedBy(cluster.authorities()).stream()
+        .filter(record -> record.scope().equals(new Scope.OfMemberCluster(cluster.name())))
+        .toList();
+  }
 
-    private List<SignedRecord> signedBy(Collection<RecordPublicKey> writers)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        var records = new ArrayList<SignedRecord>();
-        for (var writer : writers) {
-            records.addAll(
-                    lookup.of(writer)
-                            .toCompletableFuture()
-                            .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
-        }
-        return records;
+  private List<SignedRecord> signedBy(Collection<RecordPublicKey> writers)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    var records = new ArrayList<SignedRecord>();
+    for (var writer : writers) {
+      records.addAll(
+          lookup
+              .of(writer)
+              .toCompletableFuture()
+              .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }
+    return records;
+  }
 }

@@ -40,239 +40,224 @@ import org.jspecify.annotations.Nullable;
  * needs no API server. Only the thread of the {@link IntentController} uses it.
  */
 final class ClusterSetStoreSync {
-    /** The interval at which the node's view is compared with the view of the last plan. */
-    static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  /** The interval at which the node's view is compared with the view of the last plan. */
+  static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    /**
-     * The time for which a cluster that has left retains its tunnels in order to notify the host.
-     */
-    private static final Duration LEAVE_GRACE_PERIOD = Duration.ofSeconds(5);
+  /** The time for which a cluster that has left retains its tunnels in order to notify the host. */
+  private static final Duration LEAVE_GRACE_PERIOD = Duration.ofSeconds(5);
 
-    private final ClusterSetStore store;
-    private final IntentReconciler reconciler;
-    private final ClusterSetRecordLookup records;
-    private final Consumer<List<SignedRecord>> publish;
+  private final ClusterSetStore store;
+  private final IntentReconciler reconciler;
+  private final ClusterSetRecordLookup records;
+  private final Consumer<List<SignedRecord>> publish;
 
-    /** The parts of the view on which the last plan depends; empty for a standalone fabric. */
-    private List<Object> inputs = List.of();
+  /** The parts of the view on which the last plan depends; empty for a standalone fabric. */
+  private List<Object> inputs = List.of();
 
-    private @Nullable TrustedAuthorities authorities;
-    private List<SignedRecord> trust = List.of();
-    private List<String> savedHostRecords = List.of();
-    private @Nullable Long leftAtNanos;
-    private boolean notifyingHost;
-    private boolean comparedWithJournal;
+  private @Nullable TrustedAuthorities authorities;
+  private List<SignedRecord> trust = List.of();
+  private List<String> savedHostRecords = List.of();
+  private @Nullable Long leftAtNanos;
+  private boolean notifyingHost;
+  private boolean comparedWithJournal;
 
-    ClusterSetStoreSync(
-            ClusterSetStore store,
-            IntentReconciler reconciler,
-            ClusterSetRecordLookup records,
-            Consumer<List<SignedRecord>> publish) {
-        this.store = store;
-        this.reconciler = reconciler;
-        this.records = records;
-        this.publish = publish;
+  ClusterSetStoreSync(
+      ClusterSetStore store,
+      IntentReconciler reconciler,
+      ClusterSetRecordLookup records,
+      Consumer<List<SignedRecord>> publish) {
+    this.store = store;
+    this.reconciler = reconciler;
+    this.records = records;
+    this.publish = publish;
+  }
+
+  View view() {
+    return records.view().get();
+  }
+
+  /** Returns whether the plan depends on the node's view, so that the view must be polled. */
+  boolean followsView() {
+    return !inputs.isEmpty();
+  }
+
+  /** Returns whether {@link #plan} must be called again although no file or object has changed. */
+  boolean isOutdated() {
+    return followsView()
+        && ((notifyingHost && !isInGracePeriod()) || !inputs.equals(inputs(view())));
+  }
+
+  private static List<Object> inputs(View view) {
+    return List.of(
+        view.clusterSet(), view.trust(), Optional.ofNullable(view.settings()), view.grants());
+  }
+
+  /**
+   * Updates the store and returns the desired state for the entities.
+   *
+   * @param isAbsent see {@link ClusterSetStateUpdater#nextState}
+   * @param onInvalidFile receives a message for each invalid file of the store
+   */
+  ClusterSetIntentAssembler.Result plan(
+      Intent intent, Predicate<String> isAbsent, Consumer<Problem> onInvalidFile)
+      throws IOException,
+          IntentReconciler.NoReplyException,
+          InterruptedException,
+          ExecutionException,
+          TimeoutException {
+    var view = view();
+    if (followsView()) {
+      inputs = inputs(view); // A failure below must not make every poll start another attempt.
     }
-
-    View view() {
-        return records.view().get();
+    var stored = store.read();
+    stored.problems().forEach(onInvalidFile);
+    var recovered = recover(intent.fabric().cluster(), stored.state(), view);
+    inputs =
+        ClusterSetStateUpdater.isStandalone(intent, recovered, view) ? List.of() : inputs(view);
+    if (inputs.isEmpty()) {
+      return ClusterSetIntentAssembler.plan(intent, recovered, view, List.of(), false);
     }
-
-    /** Returns whether the plan depends on the node's view, so that the view must be polled. */
-    boolean followsView() {
-        return !inputs.isEmpty();
+    var state =
+        update(recovered, now -> ClusterSetStateUpdater.nextState(intent, now, view, isAbsent));
+    var missing =
+        state.remoteRecords().stream()
+            .filter(record -> !StoredClusterSetRecordCheck.isStored(record, view))
+            .toList();
+    if (!missing.isEmpty()) {
+      publish.accept(missing);
     }
-
-    /**
-     * Returns whether {@link #plan} must be called again although no file or object has changed.
-     */
-    boolean isOutdated() {
-        return followsView()
-                && ((notifyingHost && !isInGracePeriod()) || !inputs.equals(inputs(view())));
+    saveHostRecords(state, view.clusterSet());
+    saveMemberProfiles(state, view);
+    if (!Objects.equals(view.trust(), authorities)) {
+      trust = records.trust(view);
+      authorities = view.trust();
     }
-
-    private static List<Object> inputs(View view) {
-        return List.of(
-                view.clusterSet(),
-                view.trust(),
-                Optional.ofNullable(view.settings()),
-                view.grants());
+    var host = state.host();
+    if (host == null
+        || !host.left()
+        || view.clusterSet().own() == null
+        || view.clusterSet().isHost()) {
+      leftAtNanos = null;
+    } else if (leftAtNanos == null) {
+      leftAtNanos = System.nanoTime();
     }
+    notifyingHost = isInGracePeriod();
+    return ClusterSetIntentAssembler.plan(intent, state, view, trust, notifyingHost);
+  }
 
-    /**
-     * Updates the store and returns the desired state for the entities.
-     *
-     * @param isAbsent see {@link ClusterSetStateUpdater#nextState}
-     * @param onInvalidFile receives a message for each invalid file of the store
-     */
-    ClusterSetIntentAssembler.Result plan(
-            Intent intent, Predicate<String> isAbsent, Consumer<Problem> onInvalidFile)
-            throws IOException,
-                    IntentReconciler.NoReplyException,
-                    InterruptedException,
-                    ExecutionException,
-                    TimeoutException {
-        var view = view();
-        if (followsView()) {
-            inputs =
-                    inputs(view); // A failure below must not make every poll start another attempt.
-        }
-        var stored = store.read();
-        stored.problems().forEach(onInvalidFile);
-        var recovered = recover(intent.fabric().cluster(), stored.state(), view);
-        inputs =
-                ClusterSetStateUpdater.isStandalone(intent, recovered, view)
-                        ? List.of()
-                        : inputs(view);
-        if (inputs.isEmpty()) {
-            return ClusterSetIntentAssembler.plan(intent, recovered, view, List.of(), false);
-        }
-        var state =
-                update(
-                        recovered,
-                        now -> ClusterSetStateUpdater.nextState(intent, now, view, isAbsent));
-        var missing =
-                state.remoteRecords().stream()
-                        .filter(record -> !StoredClusterSetRecordCheck.isStored(record, view))
-                        .toList();
-        if (!missing.isEmpty()) {
-            publish.accept(missing);
-        }
-        saveHostRecords(state, view.clusterSet());
-        saveMemberProfiles(state, view);
-        if (!Objects.equals(view.trust(), authorities)) {
-            trust = records.trust(view);
-            authorities = view.trust();
-        }
-        var host = state.host();
-        if (host == null
-                || !host.left()
-                || view.clusterSet().own() == null
-                || view.clusterSet().isHost()) {
-            leftAtNanos = null;
-        } else if (leftAtNanos == null) {
-            leftAtNanos = System.nanoTime();
-        }
-        notifyingHost = isInGracePeriod();
-        return ClusterSetIntentAssembler.plan(intent, state, view, trust, notifyingHost);
+  private boolean isInGracePeriod() {
+    return leftAtNanos != null && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
+  }
+
+  /**
+   * Updates the store from the journal, because a file may be lost or outdated. After the first
+   * call, a member's entity is queried only if the view suggests that the result would matter.
+   */
+  private ClusterSetState recover(String self, ClusterSetState state, View view)
+      throws IOException, IntentReconciler.NoReplyException, InterruptedException {
+    boolean restored = store.isRestored();
+    boolean all = restored || !comparedWithJournal;
+    var expected =
+        state.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false).members();
+    Predicate<String> mayDiffer =
+        id -> {
+          var member = state.members().get(id);
+          return all
+              || member == null
+              || member.version().endPending()
+              || !member.equals(expected.get(id));
+        };
+    var published =
+        SignedRecordFilters.decoded(reconciler.publishedMemberships(mayDiffer)).stream()
+            .map(DecodedRecord::payload)
+            .toList();
+    var recovered = update(state, now -> now.recovered(self, published, restored));
+    comparedWithJournal = true;
+    if (restored) {
+      store.finishRestore();
     }
+    return recovered;
+  }
 
-    private boolean isInGracePeriod() {
-        return leftAtNanos != null
-                && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
+  /** Saves the host's current records, so that a restored member finds the current connectors. */
+  private void saveHostRecords(ClusterSetState state, ClusterSetView clusterSet)
+      throws IOException, InterruptedException, ExecutionException, TimeoutException {
+    var own = clusterSet.own();
+    var host = clusterSet.clusters().get(clusterSet.host());
+    // Just after a join, the view may still describe the cluster set that this cluster hosted.
+    if (!state.isMember() || own == null || host == null || clusterSet.isHost()) {
+      return;
     }
-
-    /**
-     * Updates the store from the journal, because a file may be lost or outdated. After the first
-     * call, a member's entity is queried only if the view suggests that the result would matter.
-     */
-    private ClusterSetState recover(String self, ClusterSetState state, View view)
-            throws IOException, IntentReconciler.NoReplyException, InterruptedException {
-        boolean restored = store.isRestored();
-        boolean all = restored || !comparedWithJournal;
-        var expected =
-                state.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false)
-                        .members();
-        Predicate<String> mayDiffer =
-                id -> {
-                    var member = state.members().get(id);
-                    return all
-                            || member == null
-                            || member.version().endPending()
-                            || !member.equals(expected.get(id));
-                };
-        var published =
-                SignedRecordFilters.decoded(reconciler.publishedMemberships(mayDiffer)).stream()
-                        .map(DecodedRecord::payload)
-                        .toList();
-        var recovered = update(state, now -> now.recovered(self, published, restored));
-        comparedWithJournal = true;
-        if (restored) {
-            store.finishRestore();
-        }
-        return recovered;
-    }
-
-    /** Saves the host's current records, so that a restored member finds the current connectors. */
-    private void saveHostRecords(ClusterSetState state, ClusterSetView clusterSet)
-            throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        var own = clusterSet.own();
-        var host = clusterSet.clusters().get(clusterSet.host());
-        // Just after a join, the view may still describe the cluster set that this cluster hosted.
-        if (!state.isMember() || own == null || host == null || clusterSet.isHost()) {
-            return;
-        }
-        var versions =
-                Stream.concat(host.records().stream(), own.records().stream().limit(1)).toList();
-        if (!versions.equals(savedHostRecords)) {
-            var needed =
-                    Set.of(
-                            MemberClusterProfile.subject(host.name()),
-                            ClusterSetAdmission.subject(host.name(), host.name()),
-                            ClusterSetAdmission.subject(host.name(), own.name()));
-            var current = records.hostRecords();
-            update(
-                    state,
-                    now -> {
-                        var joined = now.host();
-                        if (joined == null || !joined.root().equals(host.admission().root())) {
-                            return now;
-                        }
-                        var all =
-                                Stream.concat(joined.records().stream(), current.stream())
-                                        .filter(record -> needed.contains(record.subject()));
-                        return now.with(
-                                new JoinedHostCluster(
-                                        joined.name(),
-                                        joined.root(),
-                                        SignedRecordFilters.newest(all.toList()),
-                                        joined.left(),
-                                        joined.version()));
-                    });
-            savedHostRecords = versions;
-        }
-    }
-
-    /**
-     * Saves the profile of each member whose connectors or authority have changed. The profile from
-     * a join request is not replaced before the node has received it.
-     */
-    private void saveMemberProfiles(ClusterSetState state, View view)
-            throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        for (var member : state.activeMembers()) {
-            var cluster = view.clusterSet().clusters().get(member.name());
-            var saved = member.profile();
-            if (cluster == null
-                    || cluster.profile() == null
-                    || !cluster.admission().root().equals(member.root())
-                    || (saved != null
-                            && (isCurrent(cluster, saved)
-                                    || !StoredClusterSetRecordCheck.isReflected(saved, view)))) {
-                continue;
+    var versions = Stream.concat(host.records().stream(), own.records().stream().limit(1)).toList();
+    if (!versions.equals(savedHostRecords)) {
+      var needed =
+          Set.of(
+              MemberClusterProfile.subject(host.name()),
+              ClusterSetAdmission.subject(host.name(), host.name()),
+              ClusterSetAdmission.subject(host.name(), own.name()));
+      var current = records.hostRecords();
+      update(
+          state,
+          now -> {
+            var joined = now.host();
+            if (joined == null || !joined.root().equals(host.admission().root())) {
+              return now;
             }
-            for (var profile : records.profiles(cluster)) {
-                if (isCurrent(cluster, profile)) {
-                    update(
-                            state,
-                            now ->
-                                    member.equals(now.members().get(member.name()))
-                                            ? now.with(member.withProfile(profile))
-                                            : now);
-                }
-            }
+            var all =
+                Stream.concat(joined.records().stream(), current.stream())
+                    .filter(record -> needed.contains(record.subject()));
+            return now.with(
+                new JoinedHostCluster(
+                    joined.name(),
+                    joined.root(),
+                    SignedRecordFilters.newest(all.toList()),
+                    joined.left(),
+                    joined.version()));
+          });
+      savedHostRecords = versions;
+    }
+  }
+
+  /**
+   * Saves the profile of each member whose connectors or authority have changed. The profile from a
+   * join request is not replaced before the node has received it.
+   */
+  private void saveMemberProfiles(ClusterSetState state, View view)
+      throws IOException, InterruptedException, ExecutionException, TimeoutException {
+    for (var member : state.activeMembers()) {
+      var cluster = view.clusterSet().clusters().get(member.name());
+      var saved = member.profile();
+      if (cluster == null
+          || cluster.profile() == null
+          || !cluster.admission().root().equals(member.root())
+          || (saved != null
+              && (isCurrent(cluster, saved)
+                  || !StoredClusterSetRecordCheck.isReflected(saved, view)))) {
+        continue;
+      }
+      for (var profile : records.profiles(cluster)) {
+        if (isCurrent(cluster, profile)) {
+          update(
+              state,
+              now ->
+                  member.equals(now.members().get(member.name()))
+                      ? now.with(member.withProfile(profile))
+                      : now);
         }
+      }
     }
+  }
 
-    private static boolean isCurrent(TrustedMemberCluster cluster, SignedRecord record) {
-        return record.decodePayload() instanceof MemberClusterProfile profile
-                && !profile.left()
-                && cluster.authorities().contains(record.writer())
-                && profile.connectors().equals(cluster.connectors());
-    }
+  private static boolean isCurrent(TrustedMemberCluster cluster, SignedRecord record) {
+    return record.decodePayload() instanceof MemberClusterProfile profile
+        && !profile.left()
+        && cluster.authorities().contains(record.writer())
+        && profile.connectors().equals(cluster.connectors());
+  }
 
-    /** Applies a change to the store, without locking it if the change has no effect. */
-    private ClusterSetState update(ClusterSetState known, UnaryOperator<ClusterSetState> change)
-            throws IOException {
-        return change.apply(known).equals(known) ? known : store.update(change);
-    }
+  /** Applies a change to the store, without locking it if the change has no effect. */
+  private ClusterSetState update(ClusterSetState known, UnaryOperator<ClusterSetState> change)
+      throws IOException {
+    return change.apply(known).equals(known) ? known : store.update(change);
+  }
 }

@@ -22,20 +22,19 @@ import java.util.concurrent.CompletionStage;
  * key changes.
  */
 public record EntityReportSink(EntityClient entities, InstantSource clock) implements ReportSink {
-    @Override
-    public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
-        var command =
-                switch (message) {
-                    case ReportMessage.OpenEpoch hello ->
-                            new NodeCommand.OpenReportEpoch(hello, clock.instant());
-                    case ReportMessage.Batch batch ->
-                            new NodeCommand.AcceptReports(batch, clock.instant());
-                };
-        return entities.send(new CommandEnvelope(node.toString(), command))
-                .thenApply(outcome ->
-                        Objects.requireNonNull(
-                                outcome.receipt(),
-                                "internal error: the authority did not acknowledge a"
-                                        + " node's status report"));
-    }
+  @Override
+  public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
+    var command =
+        switch (message) {
+          case ReportMessage.OpenEpoch hello ->
+              new NodeCommand.OpenReportEpoch(hello, clock.instant());
+          case ReportMessage.Batch batch -> new NodeCommand.AcceptReports(batch, clock.instant());
+        };
+    return entities
+        .send(new CommandEnvelope(node.toString(), command))
+        .thenApply(outcome ->
+            Objects.requireNonNull(
+                outcome.receipt(),
+                "internal error: the authority did not acknowledge a" + " node's status report"));
+  }
 }

@@ -55,486 +55,475 @@ import org.slf4j.LoggerFactory;
  * work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
-    private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
+  private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
+  private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
-    /**
-     * The longest time after startup for which node reports and audit projections are deferred, so
-     * that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded
-     * host.
-     */
-    private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
+  /**
+   * The longest time after startup for which node reports and audit projections are deferred, so
+   * that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded
+   * host.
+   */
+  private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
-    /** The durations of a reconciliation between which it defers node reports. */
-    private static final Duration SLOW_RUN = Duration.ofSeconds(2);
+  /** The durations of a reconciliation between which it defers node reports. */
+  private static final Duration SLOW_RUN = Duration.ofSeconds(2);
 
-    private static final Duration STUCK_RUN = Duration.ofMinutes(10);
+  private static final Duration STUCK_RUN = Duration.ofMinutes(10);
 
-    /**
-     * The delay before a failed reconciliation is retried. It is short, because the failed attempt
-     * has already waited for a timeout, and other work is waiting for the reconciliation.
-     */
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  /**
+   * The delay before a failed reconciliation is retried. It is short, because the failed attempt
+   * has already waited for a timeout, and other work is waiting for the reconciliation.
+   */
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    private final EntityFactory cores;
-    private final IntentReconciler reconciler;
-    private final JournalLossCheck lossCheck;
-    private final RegistrationStore registrations;
-    private final ClusterSetStoreSync clusterSet;
-    private final IntentLoader loader;
-    private final ServiceIntentEnricher services;
-    private final PolicyPublisher policies;
-    private final Consumer<Progress> listener;
-    private final @Nullable KubeStatusWriter status;
-    private final ObjectListener objects;
-    private final Semaphore wakeUps = new Semaphore(0);
-    private final List<DirectoryWatcher> watchers = new ArrayList<>();
-    private final long started = System.nanoTime();
-    private @Nullable Thread thread;
+  private final EntityFactory cores;
+  private final IntentReconciler reconciler;
+  private final JournalLossCheck lossCheck;
+  private final RegistrationStore registrations;
+  private final ClusterSetStoreSync clusterSet;
+  private final IntentLoader loader;
+  private final ServiceIntentEnricher services;
+  private final PolicyPublisher policies;
+  private final Consumer<Progress> listener;
+  private final @Nullable KubeStatusWriter status;
+  private final ObjectListener objects;
+  private final Semaphore wakeUps = new Semaphore(0);
+  private final List<DirectoryWatcher> watchers = new ArrayList<>();
+  private final long started = System.nanoTime();
+  private @Nullable Thread thread;
 
-    private volatile RegistrationStore.@Nullable Snapshot keys;
-    private volatile Map<String, Problem> nodeProblems = Map.of();
-    private SortedSet<Problem> unfulfilled = new TreeSet<>();
-    private List<ManifestError> clusterSetErrors = List.of();
-    private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
+  private volatile RegistrationStore.@Nullable Snapshot keys;
+  private volatile Map<String, Problem> nodeProblems = Map.of();
+  private SortedSet<Problem> unfulfilled = new TreeSet<>();
+  private List<ManifestError> clusterSetErrors = List.of();
+  private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
 
-    private volatile Progress lastProgress = Progress.NONE;
-    private volatile boolean initialized;
+  private volatile Progress lastProgress = Progress.NONE;
+  private volatile boolean initialized;
 
-    /** The uptime at which the running reconciliation started, or null while none runs. */
-    private volatile @Nullable Duration runningSince;
+  /** The uptime at which the running reconciliation started, or null while none runs. */
+  private volatile @Nullable Duration runningSince;
 
-    private volatile Map<String, NodeKeys> deliveredKeys = Map.of();
-    private volatile @Nullable String deliveredHash;
+  private volatile Map<String, NodeKeys> deliveredKeys = Map.of();
+  private volatile @Nullable String deliveredHash;
 
-    /**
-     * The progress of reconciling the desired state.
-     *
-     * @param manifestHash the {@link IntentLoader#acceptedHash} of the last desired state that was
-     *     sent to the entities completely; null before the first
-     * @param keys the registered keys of that desired state, by node name
-     * @param problems all current problems
-     */
-    record Progress(
-            @Nullable String manifestHash, Map<String, NodeKeys> keys, List<Problem> problems) {
-        static final Progress NONE = new Progress(null, Map.of(), List.of());
+  /**
+   * The progress of reconciling the desired state.
+   *
+   * @param manifestHash the {@link IntentLoader#acceptedHash} of the last desired state that was
+   *     sent to the entities completely; null before the first
+   * @param keys the registered keys of that desired state, by node name
+   * @param problems all current problems
+   */
+  record Progress(
+      @Nullable String manifestHash, Map<String, NodeKeys> keys, List<Problem> problems) {
+    static final Progress NONE = new Progress(null, Map.of(), List.of());
 
-        Progress {
-            problems = List.copyOf(problems);
-        }
+    Progress {
+      problems = List.copyOf(problems);
     }
+  }
 
-    private IntentController(
-            AuthorityDirectories directories,
-            EntityFactory cores,
-            EntityClient entities,
-            ClusterSetRecordLookup records,
-            Consumer<List<SignedRecord>> publish,
-            @Nullable KubeStatusWriter status,
-            ObjectListener objects,
-            Consumer<Progress> listener) {
-        this.status = status;
-        this.objects = objects;
-        this.cores = cores;
-        this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
-        this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
-        this.clusterSet =
-                new ClusterSetStoreSync(directories.clusterSet(), reconciler, records, publish);
-        this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
-        this.services =
-                new ServiceIntentEnricher(
-                        lossCheck, directories.cluster() == null, this::uptimeMillis);
-        this.loader =
-                new IntentLoader(
-                        directories,
-                        cores.cluster(),
-                        lossCheck,
-                        clusterSet,
-                        status == null ? objects : status.andThen(objects),
-                        policies::onLoaded);
-        this.listener = listener;
-        this.registrations = new RegistrationStore(directories.registrations());
+  private IntentController(
+      AuthorityDirectories directories,
+      EntityFactory cores,
+      EntityClient entities,
+      ClusterSetRecordLookup records,
+      Consumer<List<SignedRecord>> publish,
+      @Nullable KubeStatusWriter status,
+      ObjectListener objects,
+      Consumer<Progress> listener) {
+    this.status = status;
+    this.objects = objects;
+    this.cores = cores;
+    this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
+    this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
+    this.clusterSet =
+        new ClusterSetStoreSync(directories.clusterSet(), reconciler, records, publish);
+    this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
+    this.services =
+        new ServiceIntentEnricher(lossCheck, directories.cluster() == null, this::uptimeMillis);
+    this.loader =
+        new IntentLoader(
+            directories,
+            cores.cluster(),
+            lossCheck,
+            clusterSet,
+            status == null ? objects : status.andThen(objects),
+            policies::onLoaded);
+    this.listener = listener;
+    this.registrations = new RegistrationStore(directories.registrations());
+  }
+
+  /**
+   * Starts a controller.
+   *
+   * @param records reads the view and the records of the local node agent
+   * @param publish passes the stored records of other clusters to the node agent; must not block
+   * @param status the Kubernetes status writer, which is closed with the controller; null if the
+   *     desired state does not come from Kubernetes
+   * @param listener is notified whenever the progress changes; must not block
+   */
+  static IntentController start(
+      AuthorityDirectories directories,
+      EntityFactory cores,
+      EntityClient entities,
+      ClusterSetRecordLookup records,
+      Consumer<List<SignedRecord>> publish,
+      @Nullable KubeStatusWriter status,
+      ObjectListener objects,
+      Consumer<Progress> listener) {
+    var controller =
+        new IntentController(
+            directories, cores, entities, records, publish, status, objects, listener);
+    controller.watchers.add(
+        controller.registrations.watch(reading -> {
+          controller.keys = reading;
+          controller.wakeUps.release();
+        }));
+    controller.watchers.add(directories.clusterSet().watch(controller.wakeUps::release));
+    objects.onNodeProblemsChange(controller.wakeUps::release);
+    controller.loader.start(controller.wakeUps::release);
+    controller.thread = Thread.ofVirtual().name("intent-controller").start(controller::run);
+    return controller;
+  }
+
+  @Override
+  public void close() {
+    loader.close();
+    if (status != null) {
+      status.close();
     }
-
-    /**
-     * Starts a controller.
-     *
-     * @param records reads the view and the records of the local node agent
-     * @param publish passes the stored records of other clusters to the node agent; must not block
-     * @param status the Kubernetes status writer, which is closed with the controller; null if the
-     *     desired state does not come from Kubernetes
-     * @param listener is notified whenever the progress changes; must not block
-     */
-    static IntentController start(
-            AuthorityDirectories directories,
-            EntityFactory cores,
-            EntityClient entities,
-            ClusterSetRecordLookup records,
-            Consumer<List<SignedRecord>> publish,
-            @Nullable KubeStatusWriter status,
-            ObjectListener objects,
-            Consumer<Progress> listener) {
-        var controller =
-                new IntentController(
-                        directories, cores, entities, records, publish, status, objects, listener);
-        controller.watchers.add(
-                controller.registrations.watch(reading -> {
-                    controller.keys = reading;
-                    controller.wakeUps.release();
-                }));
-        controller.watchers.add(directories.clusterSet().watch(controller.wakeUps::release));
-        objects.onNodeProblemsChange(controller.wakeUps::release);
-        controller.loader.start(controller.wakeUps::release);
-        controller.thread = Thread.ofVirtual().name("intent-controller").start(controller::run);
-        return controller;
+    watchers.forEach(DirectoryWatcher::close);
+    if (thread != null) {
+      thread.interrupt();
     }
+  }
 
-    @Override
-    public void close() {
-        loader.close();
-        if (status != null) {
-            status.close();
-        }
-        watchers.forEach(DirectoryWatcher::close);
-        if (thread != null) {
-            thread.interrupt();
-        }
+  /**
+   * Returns whether the first reconciliation is still running and the startup grace period has not
+   * expired.
+   */
+  boolean isStarting() {
+    return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
+  }
+
+  /** Returns whether the journal should be left to the desired state, for which users wait. */
+  boolean defersReports() {
+    var since = runningSince;
+    var running = since == null ? Duration.ZERO : Duration.ofNanos(uptimeNanos()).minus(since);
+    return isStarting() || (running.compareTo(SLOW_RUN) > 0 && running.compareTo(STUCK_RUN) < 0);
+  }
+
+  void updateClusterSet(MemberClusterConditions now) {
+    if (status != null) {
+      status.updateClusterSet(now);
     }
+  }
 
-    /**
-     * Returns whether the first reconciliation is still running and the startup grace period has
-     * not expired.
-     */
-    boolean isStarting() {
-        return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
-    }
+  boolean isStatusWriter() {
+    return status != null && status.isLeader();
+  }
 
-    /** Returns whether the journal should be left to the desired state, for which users wait. */
-    boolean defersReports() {
-        var since = runningSince;
-        var running = since == null ? Duration.ZERO : Duration.ofNanos(uptimeNanos()).minus(since);
-        return isStarting()
-                || (running.compareTo(SLOW_RUN) > 0 && running.compareTo(STUCK_RUN) < 0);
-    }
+  @Nullable Intent intent() {
+    return loader.intent();
+  }
 
-    void updateClusterSet(MemberClusterConditions now) {
-        if (status != null) {
-            status.updateClusterSet(now);
-        }
-    }
+  /** Returns the state of the source of the desired state, for the node's metrics. */
+  StaleIntentReasons sourceState() {
+    return loader.sourceState();
+  }
 
-    boolean isStatusWriter() {
-        return status != null && status.isLeader();
-    }
+  void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
+    services.updateDerivedServices(request);
+    wakeUps.release();
+  }
 
-    @Nullable Intent intent() {
-        return loader.intent();
-    }
-
-    /** Returns the state of the source of the desired state, for the node's metrics. */
-    StaleIntentReasons sourceState() {
-        return loader.sourceState();
-    }
-
-    void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
-        services.updateDerivedServices(request);
+  /**
+   * Returns a component that ends the delay after a failed reconciliation when it starts. It must
+   * start after the entities, whose absence may have caused the failure.
+   */
+  AkkaClusterComponent retryOnStart() {
+    return new AkkaClusterComponent() {
+      @Override
+      public void startOn(ActorSystem<?> system) {
         wakeUps.release();
-    }
+      }
+    };
+  }
 
-    /**
-     * Returns a component that ends the delay after a failed reconciliation when it starts. It must
-     * start after the entities, whose absence may have caused the failure.
-     */
-    AkkaClusterComponent retryOnStart() {
-        return new AkkaClusterComponent() {
-            @Override
-            public void startOn(ActorSystem<?> system) {
-                wakeUps.release();
-            }
-        };
-    }
+  /** Receives the records that the entities on this node publish. */
+  void onPublished(List<SignedRecord> records) {
+    lossCheck.onPublished(records);
+  }
 
-    /** Receives the records that the entities on this node publish. */
-    void onPublished(List<SignedRecord> records) {
-        lossCheck.onPublished(records);
+  /**
+   * Explains why a declared or revoked node is not a member of the fabric. Returns empty for all
+   * other names.
+   */
+  Optional<String> absenceReason(String node) {
+    var registered = keys;
+    if (registered == null || registered.byNode().containsKey(node)) {
+      return Optional.empty();
     }
-
-    /**
-     * Explains why a declared or revoked node is not a member of the fabric. Returns empty for all
-     * other names.
-     */
-    Optional<String> absenceReason(String node) {
-        var registered = keys;
-        if (registered == null || registered.byNode().containsKey(node)) {
-            return Optional.empty();
-        }
-        if (registered.revoked().contains(node)) {
-            return Optional.of(
-                    ("the keys of %s were revoked; run 'selvedge invite %1$s' to let"
-                                    + " a replacement host join")
-                            .formatted(node));
-        }
-        var problem = nodeProblems.get(node);
-        if (problem == null && objects.deploysAgents() && loader.declaresNode(node)) {
-            problem = awaitingAgent(node);
-        }
-        if (problem != null) {
-            return Optional.of(problem.toString());
-        }
-        return loader.declaresNode(node)
-                ? Optional.of(
-                        ("%s is declared in the manifests, but no host has joined"
-                                        + " under that name yet; run 'selvedge invite %1$s'")
-                                .formatted(node))
-                : Optional.empty();
+    if (registered.revoked().contains(node)) {
+      return Optional.of(
+          ("the keys of %s were revoked; run 'selvedge invite %1$s' to let"
+                  + " a replacement host join")
+              .formatted(node));
     }
+    var problem = nodeProblems.get(node);
+    if (problem == null && objects.deploysAgents() && loader.declaresNode(node)) {
+      problem = awaitingAgent(node);
+    }
+    if (problem != null) {
+      return Optional.of(problem.toString());
+    }
+    return loader.declaresNode(node)
+        ? Optional.of(
+            ("%s is declared in the manifests, but no host has joined"
+                    + " under that name yet; run 'selvedge invite %1$s'")
+                .formatted(node))
+        : Optional.empty();
+  }
 
-    private void run() {
-        var wait = Duration.ZERO;
-        var lastError = "";
-        long resendAt = Long.MAX_VALUE;
+  private void run() {
+    var wait = Duration.ZERO;
+    var lastError = "";
+    long resendAt = Long.MAX_VALUE;
+    try {
+      while (true) {
+        awaitChange(wait, lastError.isEmpty());
+        wakeUps.drainPermits();
+        if (uptimeNanos() > resendAt) {
+          resendAt = Long.MAX_VALUE;
+          reconciler.forceResend();
+        }
         try {
-            while (true) {
-                awaitChange(wait, lastError.isEmpty());
-                wakeUps.drainPermits();
-                if (uptimeNanos() > resendAt) {
-                    resendAt = Long.MAX_VALUE;
-                    reconciler.forceResend();
-                }
-                try {
-                    boolean read = loader.hasReadSource() && keys != null;
-                    runningSince = Duration.ofNanos(uptimeNanos());
-                    reconcile();
-                    if (read) {
-                        initialized = true;
-                    }
-                    updateStatus();
-                    wait = nextRunDelay();
-                    lastError = "";
-                } catch (IntentReconciler.NoReplyException
-                        | TimeoutException
-                        | ExecutionException
-                        | IOException
-                        | RuntimeException
-                        | StackOverflowError
-                        | OutOfMemoryError e) {
-                    if (!lastError.equals(e.toString())) {
-                        lastError = e.toString();
-                        LOG.info("failed to reconcile the desired state, retrying: {}", lastError);
-                    }
-                    lossCheck.invalidate();
-                    wait = RETRY_DELAY;
-                    resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
-                }
-                runningSince = null;
-            }
-        } catch (InterruptedException closed) {
-            LOG.debug("closed");
+          boolean read = loader.hasReadSource() && keys != null;
+          runningSince = Duration.ofNanos(uptimeNanos());
+          reconcile();
+          if (read) {
+            initialized = true;
+          }
+          updateStatus();
+          wait = nextRunDelay();
+          lastError = "";
+        } catch (IntentReconciler.NoReplyException
+            | TimeoutException
+            | ExecutionException
+            | IOException
+            | RuntimeException
+            | StackOverflowError
+            | OutOfMemoryError e) {
+          if (!lastError.equals(e.toString())) {
+            lastError = e.toString();
+            LOG.info("failed to reconcile the desired state, retrying: {}", lastError);
+          }
+          lossCheck.invalidate();
+          wait = RETRY_DELAY;
+          resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
         }
+        runningSince = null;
+      }
+    } catch (InterruptedException closed) {
+      LOG.debug("closed");
     }
+  }
 
-    /** Waits for a change of an input, which in a cluster set includes the node's view. */
-    private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
-        long deadline = uptimeMillis() + timeout.toMillis();
-        long step =
-                (mayPoll && clusterSet.followsView() ? ClusterSetStoreSync.POLL_INTERVAL : timeout)
-                        .toMillis();
-        boolean changed;
-        do {
-            changed =
-                    wakeUps.tryAcquire(
-                                    Math.min(step, deadline - uptimeMillis()),
-                                    TimeUnit.MILLISECONDS)
-                            || clusterSet.isOutdated();
-        } while (!changed && uptimeMillis() < deadline);
-    }
+  /** Waits for a change of an input, which in a cluster set includes the node's view. */
+  private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
+    long deadline = uptimeMillis() + timeout.toMillis();
+    long step =
+        (mayPoll && clusterSet.followsView() ? ClusterSetStoreSync.POLL_INTERVAL : timeout)
+            .toMillis();
+    boolean changed;
+    do {
+      changed =
+          wakeUps.tryAcquire(Math.min(step, deadline - uptimeMillis()), TimeUnit.MILLISECONDS)
+              || clusterSet.isOutdated();
+    } while (!changed && uptimeMillis() < deadline);
+  }
 
-    private void reconcile()
-            throws IntentReconciler.NoReplyException,
-                    InterruptedException,
-                    ExecutionException,
-                    TimeoutException,
-                    IOException {
-        lossCheck.loadSettings();
-        var problems = loader.load();
-        if (status != null) {
-            problems.addAll(status.lastError().stream().map(Problem::error).toList());
-        }
-        var desired = loader.intent();
-        var registered = keys;
-        if (desired == null || registered == null) {
-            reportProgress(problems);
-            return;
-        }
-        if (!desired.fabric().cluster().equals(cores.cluster())) {
-            problems.add(
-                    Problem.error(
-                            "the Fabric is named %s, but this authority belongs to fabric %s"
-                                    .formatted(desired.fabric().cluster(), cores.cluster()),
-                            "restore the original name, or enroll a new fabric"));
-            if (status != null) {
-                status.updateRejections(problems);
-            }
-            reportProgress(problems);
-            return;
-        }
-        problems.addAll(registered.problems());
-        // Report the progress before contacting the entities, because they may be slow to respond.
-        reportProgress(problems, unfulfilled, clusterSetProblems);
-        lossCheck.run();
-        var adjusted = services.adjust(desired, loader.unknownNodes());
-        var allowed = registered.withoutRevoked(adjusted);
-        int maxNodes = Capacity.maxNodes(Runtime.getRuntime().maxMemory());
-        var waiting = reconciler.edgesBeyond(maxNodes, allowed);
-        var planned = withClusterSet(allowed.withoutNodes(waiting));
-        var state =
-                new IntentReconciler.DesiredState(
-                        planned,
-                        registered.byNode(),
-                        registered.revoked(),
-                        // The routes matter only until the fabric CIDR has been chosen.
-                        lossCheck.fabricCidr() == null
-                                ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
-                                : new TreeSet<>());
-        unfulfilled = reconciler.reconcile(state);
-        for (var node : waiting) {
-            unfulfilled.add(
-                    Problem.error(
-                                    "node %s is waiting, because the authority has memory for only %d nodes"
-                                            .formatted(node, maxNodes),
-                                    "give the cloud nodes and connectors more memory, or remove unused nodes")
-                            .withCode("capacity")
-                            .aboutNode(node));
-        }
-        boolean policiesDelivered =
-                policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
-        policies.problems()
-                .forEach(each ->
-                        unfulfilled.add(
-                                each.subject().isEmpty()
-                                        ? each.withSubject("networkpolicies")
-                                        : each));
-        nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
-        if (policiesDelivered) {
-            deliveredHash = loader.acceptedHash();
-            deliveredKeys = registered.byNode();
-        }
-        if (status != null) {
-            status.updateRejections(unfulfilled);
-            status.updateNodeWarnings(nodeProblems.values());
-        }
-        addNodeProblems();
-        problems.addAll(services.problems());
-        reportProgress(problems, unfulfilled, clusterSetProblems);
+  private void reconcile()
+      throws IntentReconciler.NoReplyException,
+          InterruptedException,
+          ExecutionException,
+          TimeoutException,
+          IOException {
+    lossCheck.loadSettings();
+    var problems = loader.load();
+    if (status != null) {
+      problems.addAll(status.lastError().stream().map(Problem::error).toList());
     }
+    var desired = loader.intent();
+    var registered = keys;
+    if (desired == null || registered == null) {
+      reportProgress(problems);
+      return;
+    }
+    if (!desired.fabric().cluster().equals(cores.cluster())) {
+      problems.add(
+          Problem.error(
+              "the Fabric is named %s, but this authority belongs to fabric %s"
+                  .formatted(desired.fabric().cluster(), cores.cluster()),
+              "restore the original name, or enroll a new fabric"));
+      if (status != null) {
+        status.updateRejections(problems);
+      }
+      reportProgress(problems);
+      return;
+    }
+    problems.addAll(registered.problems());
+    // Report the progress before contacting the entities, because they may be slow to respond.
+    reportProgress(problems, unfulfilled, clusterSetProblems);
+    lossCheck.run();
+    var adjusted = services.adjust(desired, loader.unknownNodes());
+    var allowed = registered.withoutRevoked(adjusted);
+    int maxNodes = Capacity.maxNodes(Runtime.getRuntime().maxMemory());
+    var waiting = reconciler.edgesBeyond(maxNodes, allowed);
+    var planned = withClusterSet(allowed.withoutNodes(waiting));
+    var state =
+        new IntentReconciler.DesiredState(
+            planned,
+            registered.byNode(),
+            registered.revoked(),
+            // The routes matter only until the fabric CIDR has been chosen.
+            lossCheck.fabricCidr() == null
+                ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
+                : new TreeSet<>());
+    unfulfilled = reconciler.reconcile(state);
+    for (var node : waiting) {
+      unfulfilled.add(
+          Problem.error(
+                  "node %s is waiting, because the authority has memory for only %d nodes"
+                      .formatted(node, maxNodes),
+                  "give the cloud nodes and connectors more memory, or remove unused nodes")
+              .withCode("capacity")
+              .aboutNode(node));
+    }
+    boolean policiesDelivered =
+        policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
+    policies
+        .problems()
+        .forEach(each ->
+            unfulfilled.add(each.subject().isEmpty() ? each.withSubject("networkpolicies") : each));
+    nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
+    if (policiesDelivered) {
+      deliveredHash = loader.acceptedHash();
+      deliveredKeys = registered.byNode();
+    }
+    if (status != null) {
+      status.updateRejections(unfulfilled);
+      status.updateNodeWarnings(nodeProblems.values());
+    }
+    addNodeProblems();
+    problems.addAll(services.problems());
+    reportProgress(problems, unfulfilled, clusterSetProblems);
+  }
 
-    /**
-     * Returns the intent with the records of the cluster set. If the files of the cluster set
-     * cannot be read or written, the published records stay as they are, so that other changes
-     * still apply.
-     */
-    private Intent withClusterSet(Intent desired)
-            throws IntentReconciler.NoReplyException,
-                    InterruptedException,
-                    ExecutionException,
-                    TimeoutException {
-        clusterSetProblems = new TreeSet<>();
-        try {
-            var plan = clusterSet.plan(desired, loader::lacksCluster, clusterSetProblems::add);
-            clusterSetErrors =
-                    plan.problems().stream().map(problem -> problem.at(loader.accepted())).toList();
-            clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));
-            return plan.intent();
-        } catch (IOException failure) {
-            clusterSetProblems.add(
-                    Problem.error(
-                            "failed to update the cluster set: %s".formatted(failure.getMessage()),
-                            "check the authority's directory and its disk"));
-            return ClusterSetIntentAssembler.withSharedCommunities(desired, clusterSet.view());
+  /**
+   * Returns the intent with the records of the cluster set. If the files of the cluster set cannot
+   * be read or written, the published records stay as they are, so that other changes still apply.
+   */
+  private Intent withClusterSet(Intent desired)
+      throws IntentReconciler.NoReplyException,
+          InterruptedException,
+          ExecutionException,
+          TimeoutException {
+    clusterSetProblems = new TreeSet<>();
+    try {
+      var plan = clusterSet.plan(desired, loader::lacksCluster, clusterSetProblems::add);
+      clusterSetErrors =
+          plan.problems().stream().map(problem -> problem.at(loader.accepted())).toList();
+      clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));
+      return plan.intent();
+    } catch (IOException failure) {
+      clusterSetProblems.add(
+          Problem.error(
+              "failed to update the cluster set: %s".formatted(failure.getMessage()),
+              "check the authority's directory and its disk"));
+      return ClusterSetIntentAssembler.withSharedCommunities(desired, clusterSet.view());
+    }
+  }
+
+  /**
+   * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have
+   * processed them.
+   */
+  private void updateStatus() {
+    var reading = loader.lastReading();
+    if (status != null && reading != null) {
+      status.updateIntent(reading.declared(), reading.result().with(clusterSetErrors));
+    }
+  }
+
+  private Duration nextRunDelay() {
+    long millis = Math.min(services.takeDue(), policies.takeDue()) - uptimeMillis();
+    return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
+  }
+
+  private long uptimeMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(uptimeNanos());
+  }
+
+  /**
+   * Adds the problems with the nodes' agent pods to the unfulfilled parts of the intent. They
+   * replace the advice to invite such a node, because an invitation would not help.
+   */
+  private void addNodeProblems() {
+    var subjects = nodeProblems.values().stream().map(Problem::subject).collect(Collectors.toSet());
+    unfulfilled.removeIf(
+        each -> each.code().equals(NodeEntity.NOT_JOINED) && subjects.contains(each.subject()));
+    if (objects.deploysAgents()) {
+      for (var each : List.copyOf(unfulfilled)) {
+        if (each.code().equals(NodeEntity.NOT_JOINED)) {
+          unfulfilled.remove(each);
+          unfulfilled.add(awaitingAgent(each.subject().replace("nodes/", "")));
         }
+      }
     }
+    unfulfilled.addAll(nodeProblems.values());
+  }
 
-    /**
-     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have
-     * processed them.
-     */
-    private void updateStatus() {
-        var reading = loader.lastReading();
-        if (status != null && reading != null) {
-            status.updateIntent(reading.declared(), reading.result().with(clusterSetErrors));
-        }
-    }
+  /** Describes a node that has not joined, and whose agent pod needs no invitation from a user. */
+  private Problem awaitingAgent(String node) {
+    var problem =
+        loader.unknownNodes().contains(node)
+            ? Problem.warning("node %s is offline".formatted(node), "it joins when it returns")
+            : Problem.error(
+                "node %s has not joined yet".formatted(node),
+                "if this persists, see its pod: kubectl -n selvedge get pods --field-selector"
+                    + " spec.nodeName="
+                    + node);
+    return problem.withCode(NodeEntity.NOT_JOINED).aboutNode(node);
+  }
 
-    private Duration nextRunDelay() {
-        long millis = Math.min(services.takeDue(), policies.takeDue()) - uptimeMillis();
-        return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
-    }
+  List<Problem> problems() {
+    var problems = lastProgress.problems();
+    return initialized || !problems.isEmpty()
+        ? problems
+        : List.of(
+            Problem.error(
+                "the authority is still applying the desired state", "try again shortly"));
+  }
 
-    private long uptimeMillis() {
-        return TimeUnit.NANOSECONDS.toMillis(uptimeNanos());
-    }
+  private long uptimeNanos() {
+    return System.nanoTime() - started;
+  }
 
-    /**
-     * Adds the problems with the nodes' agent pods to the unfulfilled parts of the intent. They
-     * replace the advice to invite such a node, because an invitation would not help.
-     */
-    private void addNodeProblems() {
-        var subjects =
-                nodeProblems.values().stream().map(Problem::subject).collect(Collectors.toSet());
-        unfulfilled.removeIf(each ->
-                each.code().equals(NodeEntity.NOT_JOINED) && subjects.contains(each.subject()));
-        if (objects.deploysAgents()) {
-            for (var each : List.copyOf(unfulfilled)) {
-                if (each.code().equals(NodeEntity.NOT_JOINED)) {
-                    unfulfilled.remove(each);
-                    unfulfilled.add(awaitingAgent(each.subject().replace("nodes/", "")));
-                }
-            }
-        }
-        unfulfilled.addAll(nodeProblems.values());
+  @SafeVarargs
+  private void reportProgress(SortedSet<Problem>... problemSets) {
+    var now = new TreeSet<Problem>();
+    for (var some : problemSets) {
+      now.addAll(some);
     }
-
-    /**
-     * Describes a node that has not joined, and whose agent pod needs no invitation from a user.
-     */
-    private Problem awaitingAgent(String node) {
-        var problem =
-                loader.unknownNodes().contains(node)
-                        ? Problem.warning(
-                                "node %s is offline".formatted(node), "it joins when it returns")
-                        : Problem.error(
-                                "node %s has not joined yet".formatted(node),
-                                "if this persists, see its pod: kubectl -n selvedge get pods --field-selector spec.nodeName="
-                                        + node);
-        return problem.withCode(NodeEntity.NOT_JOINED).aboutNode(node);
+    var progress = new Progress(deliveredHash, deliveredKeys, List.copyOf(now));
+    if (!progress.equals(lastProgress)) {
+      lastProgress.problems().forEach(now::remove);
+      now.forEach(each -> LOG.warn("{}", each));
+      lastProgress = progress;
+      listener.accept(progress);
     }
-
-    List<Problem> problems() {
-        var problems = lastProgress.problems();
-        return initialized || !problems.isEmpty()
-                ? problems
-                : List.of(
-                        Problem.error(
-                                "the authority is still applying the desired state",
-                                "try again shortly"));
-    }
-
-    private long uptimeNanos() {
-        return System.nanoTime() - started;
-    }
-
-    @SafeVarargs
-    private void reportProgress(SortedSet<Problem>... problemSets) {
-        var now = new TreeSet<Problem>();
-        for (var some : problemSets) {
-            now.addAll(some);
-        }
-        var progress = new Progress(deliveredHash, deliveredKeys, List.copyOf(now));
-        if (!progress.equals(lastProgress)) {
-            lastProgress.problems().forEach(now::remove);
-            now.forEach(each -> LOG.warn("{}", each));
-            lastProgress = progress;
-            listener.accept(progress);
-        }
-    }
+  }
 }

@@ -38,225 +38,223 @@ import org.jspecify.annotations.Nullable;
  * results, unless a method states otherwise.
  */
 final class IntentLoader implements AutoCloseable {
-    private final String cluster;
-    private final JournalLossCheck lossCheck;
-    private final ClusterSetStoreSync clusterSet;
-    private final Runnable onLoaded;
-    private final EffectiveIntentBuilder effectiveIntent;
-    private final IntentSource source;
-    private final String sourceName;
-    private final UnknownReadinessNodeIndex unknownNodeIndex = new UnknownReadinessNodeIndex();
-    private volatile @Nullable IntentSourceReadResult declared;
+  private final String cluster;
+  private final JournalLossCheck lossCheck;
+  private final ClusterSetStoreSync clusterSet;
+  private final Runnable onLoaded;
+  private final EffectiveIntentBuilder effectiveIntent;
+  private final IntentSource source;
+  private final String sourceName;
+  private final UnknownReadinessNodeIndex unknownNodeIndex = new UnknownReadinessNodeIndex();
+  private volatile @Nullable IntentSourceReadResult declared;
 
-    /** The last snapshot of the source, until it has been assembled into an intent. */
-    private final AtomicReference<IntentSourceReadResult.@Nullable Snapshot> unprocessed =
-            new AtomicReference<>();
+  /** The last snapshot of the source, until it has been assembled into an intent. */
+  private final AtomicReference<IntentSourceReadResult.@Nullable Snapshot> unprocessed =
+      new AtomicReference<>();
 
-    private @Nullable LoadedSnapshot lastReading;
-    private volatile @Nullable Intent intent;
-    private LastGoodObjects accepted = LastGoodObjects.EMPTY;
+  private @Nullable LoadedSnapshot lastReading;
+  private volatile @Nullable Intent intent;
+  private LastGoodObjects accepted = LastGoodObjects.EMPTY;
 
-    /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
-    private IntentSourceReadResult.@Nullable Snapshot acceptedSnapshot;
+  /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
+  private IntentSourceReadResult.@Nullable Snapshot acceptedSnapshot;
 
-    private @Nullable String acceptedHash;
-    private volatile Set<String> unknownNodes = Set.of();
-    private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
+  private @Nullable String acceptedHash;
+  private volatile Set<String> unknownNodes = Set.of();
+  private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
 
-    /** A snapshot of the source and the result of assembling it. */
-    record LoadedSnapshot(IntentSourceReadResult.Snapshot declared, IntentResult result) {}
+  /** A snapshot of the source and the result of assembling it. */
+  record LoadedSnapshot(IntentSourceReadResult.Snapshot declared, IntentResult result) {}
 
-    /**
-     * Reads the stored objects, but not yet the source.
-     *
-     * @param objects receives the objects of a Kubernetes source
-     * @param onLoaded runs whenever a snapshot of the source was assembled into an intent
-     */
-    IntentLoader(
-            AuthorityDirectories directories,
-            String cluster,
-            JournalLossCheck lossCheck,
-            ClusterSetStoreSync clusterSet,
-            ObjectListener objects,
-            Runnable onLoaded) {
-        this.cluster = cluster;
-        this.lossCheck = lossCheck;
-        this.clusterSet = clusterSet;
-        this.onLoaded = onLoaded;
-        this.effectiveIntent =
-                new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
-        var kubernetes = directories.cluster();
-        if (kubernetes == null) {
-            this.source = new DirectoryIntentSource(directories.intent());
-            this.sourceName = String.valueOf(directories.intent().getFileName());
-        } else {
-            var versionFile = new AcceptedResourceVersionFile(directories.clusterVersion());
-            if (effectiveIntent.hasDamagedFile()) {
-                versionFile.forgetPolicyVersions();
-            }
-            this.source =
-                    new KubernetesIntentSource(
-                            kubernetes.access(),
-                            kubernetes.kinds(),
-                            effectiveIntent::acceptedOfKinds,
-                            versionFile,
-                            kubernetes.removalLimit(),
-                            objects);
-            this.sourceName = "kubernetes";
+  /**
+   * Reads the stored objects, but not yet the source.
+   *
+   * @param objects receives the objects of a Kubernetes source
+   * @param onLoaded runs whenever a snapshot of the source was assembled into an intent
+   */
+  IntentLoader(
+      AuthorityDirectories directories,
+      String cluster,
+      JournalLossCheck lossCheck,
+      ClusterSetStoreSync clusterSet,
+      ObjectListener objects,
+      Runnable onLoaded) {
+    this.cluster = cluster;
+    this.lossCheck = lossCheck;
+    this.clusterSet = clusterSet;
+    this.onLoaded = onLoaded;
+    this.effectiveIntent =
+        new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
+    var kubernetes = directories.cluster();
+    if (kubernetes == null) {
+      this.source = new DirectoryIntentSource(directories.intent());
+      this.sourceName = String.valueOf(directories.intent().getFileName());
+    } else {
+      var versionFile = new AcceptedResourceVersionFile(directories.clusterVersion());
+      if (effectiveIntent.hasDamagedFile()) {
+        versionFile.forgetPolicyVersions();
+      }
+      this.source =
+          new KubernetesIntentSource(
+              kubernetes.access(),
+              kubernetes.kinds(),
+              effectiveIntent::acceptedOfKinds,
+              versionFile,
+              kubernetes.removalLimit(),
+              objects);
+      this.sourceName = "kubernetes";
+    }
+  }
+
+  /** Starts the source, which calls {@code onChange} on its own thread. */
+  void start(Runnable onChange) {
+    source.start(now -> {
+      if (now instanceof IntentSourceReadResult.Snapshot whole) {
+        unprocessed.set(whole);
+      }
+      declared = now;
+      onChange.run();
+    });
+  }
+
+  @Override
+  public void close() {
+    source.close();
+  }
+
+  /**
+   * Loads the latest declared objects into the intent, and returns messages for the parts that were
+   * rejected.
+   */
+  SortedSet<Problem> load() throws IOException {
+    var problems = loadDeclared();
+    effectiveIntent.damageReport().ifPresent(report -> problems.add(Problem.error(report)));
+    return problems;
+  }
+
+  private SortedSet<Problem> loadDeclared() throws IOException {
+    return switch (declared) {
+      case null -> new TreeSet<>();
+      case IntentSourceReadResult.Unreadable(var reason) -> {
+        // A deletion must apply even if the source failed immediately after reporting it.
+        var skipped = unprocessed.get();
+        if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
+          accept(loaded);
         }
-    }
-
-    /** Starts the source, which calls {@code onChange} on its own thread. */
-    void start(Runnable onChange) {
-        source.start(now -> {
-            if (now instanceof IntentSourceReadResult.Snapshot whole) {
-                unprocessed.set(whole);
+        yield onUnreadable(reason);
+      }
+      case IntentSourceReadResult.Snapshot whole ->
+          switch (read(whole)) {
+            case IntentResult.Loaded loaded -> {
+              accept(loaded);
+              yield ManifestErrorSummary.of(loaded.errors());
             }
-            declared = now;
-            onChange.run();
-        });
-    }
+            case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
+            case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
+          };
+    };
+  }
 
-    @Override
-    public void close() {
-        source.close();
+  private IntentResult read(IntentSourceReadResult.Snapshot whole) throws IOException {
+    var immutableFields = new ImmutableFabricFieldCheck(cluster, lossCheck.fabricCidr());
+    var current = intent;
+    var checked =
+        RemoteClusterOverlapCheck.check(
+            immutableFields.check(whole),
+            clusterSet.view(),
+            current == null ? ClusterSetIntent.NONE : current.clusterSet());
+    var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
+    if (reading instanceof IntentResult.Loaded) {
+      acceptedSnapshot = whole;
+      onLoaded.run();
     }
+    unprocessed.compareAndSet(whole, null);
+    lastReading = new LoadedSnapshot(whole, reading);
+    return reading;
+  }
 
-    /**
-     * Loads the latest declared objects into the intent, and returns messages for the parts that
-     * were rejected.
-     */
-    SortedSet<Problem> load() throws IOException {
-        var problems = loadDeclared();
-        effectiveIntent.damageReport().ifPresent(report -> problems.add(Problem.error(report)));
-        return problems;
-    }
+  private void accept(IntentResult.Loaded loaded) {
+    intent = loaded.intent();
+    unknownNodes = unknownNodeIndex.namesIn(loaded.good());
+    reservedCidrs = new ReservedCidrs(loaded.good());
+    accepted = loaded.good();
+    acceptedHash = effectiveIntent.id(accepted);
+  }
 
-    private SortedSet<Problem> loadDeclared() throws IOException {
-        return switch (declared) {
-            case null -> new TreeSet<>();
-            case IntentSourceReadResult.Unreadable(var reason) -> {
-                // A deletion must apply even if the source failed immediately after reporting it.
-                var skipped = unprocessed.get();
-                if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
-                    accept(loaded);
-                }
-                yield onUnreadable(reason);
-            }
-            case IntentSourceReadResult.Snapshot whole ->
-                    switch (read(whole)) {
-                        case IntentResult.Loaded loaded -> {
-                            accept(loaded);
-                            yield ManifestErrorSummary.of(loaded.errors());
-                        }
-                        case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
-                        case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
-                    };
-        };
+  /**
+   * Handles manifests that cannot be read, and returns the problem to report. The last valid
+   * desired state stays in effect, and is loaded from disk after a restart, so that nodes can still
+   * join and be revoked.
+   */
+  private SortedSet<Problem> onUnreadable(String reason) {
+    if (intent == null
+        && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
+      accept(loaded);
     }
+    return new TreeSet<>(
+        List.of(Problem.error(reason + "; the previous desired state stays in effect")));
+  }
 
-    private IntentResult read(IntentSourceReadResult.Snapshot whole) throws IOException {
-        var immutableFields = new ImmutableFabricFieldCheck(cluster, lossCheck.fabricCidr());
-        var current = intent;
-        var checked =
-                RemoteClusterOverlapCheck.check(
-                        immutableFields.check(whole),
-                        clusterSet.view(),
-                        current == null ? ClusterSetIntent.NONE : current.clusterSet());
-        var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
-        if (reading instanceof IntentResult.Loaded) {
-            acceptedSnapshot = whole;
-            onLoaded.run();
-        }
-        unprocessed.compareAndSet(whole, null);
-        lastReading = new LoadedSnapshot(whole, reading);
-        return reading;
-    }
+  /** Returns the state of the source, for the node's metrics. Any thread may call this method. */
+  StaleIntentReasons sourceState() {
+    return switch (declared) {
+      case null -> new StaleIntentReasons(0, false);
+      case IntentSourceReadResult.Unreadable _ -> new StaleIntentReasons(0, true);
+      case IntentSourceReadResult.Snapshot whole ->
+          new StaleIntentReasons(whole.unconfirmed().size(), false);
+    };
+  }
 
-    private void accept(IntentResult.Loaded loaded) {
-        intent = loaded.intent();
-        unknownNodes = unknownNodeIndex.namesIn(loaded.good());
-        reservedCidrs = new ReservedCidrs(loaded.good());
-        accepted = loaded.good();
-        acceptedHash = effectiveIntent.id(accepted);
-    }
+  /** Returns whether the source has delivered its objects or an error. */
+  boolean hasReadSource() {
+    return declared != null;
+  }
 
-    /**
-     * Handles manifests that cannot be read, and returns the problem to report. The last valid
-     * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
-     * still join and be revoked.
-     */
-    private SortedSet<Problem> onUnreadable(String reason) {
-        if (intent == null
-                && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
-            accept(loaded);
-        }
-        return new TreeSet<>(
-                List.of(Problem.error(reason + "; the previous desired state stays in effect")));
-    }
+  boolean isSourceUnreadable() {
+    return declared instanceof IntentSourceReadResult.Unreadable;
+  }
 
-    /** Returns the state of the source, for the node's metrics. Any thread may call this method. */
-    StaleIntentReasons sourceState() {
-        return switch (declared) {
-            case null -> new StaleIntentReasons(0, false);
-            case IntentSourceReadResult.Unreadable _ -> new StaleIntentReasons(0, true);
-            case IntentSourceReadResult.Snapshot whole ->
-                    new StaleIntentReasons(whole.unconfirmed().size(), false);
-        };
-    }
+  /** Returns whether the source currently declares a Node. Any thread may call this method. */
+  boolean declaresNode(String name) {
+    var key = DeclaredObject.key("Node", name);
+    return declared instanceof IntentSourceReadResult.Snapshot whole
+        && whole.byTitle(IntentObjectKind.NODE).containsKey(key);
+  }
 
-    /** Returns whether the source has delivered its objects or an error. */
-    boolean hasReadSource() {
-        return declared != null;
-    }
+  /** Returns whether the source of the intent certainly has no Cluster with the given name. */
+  boolean lacksCluster(String name) {
+    return acceptedSnapshot != null && acceptedSnapshot.lacks("Cluster", name);
+  }
 
-    boolean isSourceUnreadable() {
-        return declared instanceof IntentSourceReadResult.Unreadable;
-    }
+  /** Returns the keys of the objects whose change awaits confirmation. */
+  Set<String> unconfirmedKeys() {
+    return acceptedSnapshot == null ? Set.of() : effectiveIntent.unconfirmedKeys(acceptedSnapshot);
+  }
 
-    /** Returns whether the source currently declares a Node. Any thread may call this method. */
-    boolean declaresNode(String name) {
-        var key = DeclaredObject.key("Node", name);
-        return declared instanceof IntentSourceReadResult.Snapshot whole
-                && whole.byTitle(IntentObjectKind.NODE).containsKey(key);
-    }
+  /** Returns the intent in effect, or null if there is none. Any thread may call this method. */
+  @Nullable Intent intent() {
+    return intent;
+  }
 
-    /** Returns whether the source of the intent certainly has no Cluster with the given name. */
-    boolean lacksCluster(String name) {
-        return acceptedSnapshot != null && acceptedSnapshot.lacks("Cluster", name);
-    }
+  @Nullable LoadedSnapshot lastReading() {
+    return lastReading;
+  }
 
-    /** Returns the keys of the objects whose change awaits confirmation. */
-    Set<String> unconfirmedKeys() {
-        return acceptedSnapshot == null
-                ? Set.of()
-                : effectiveIntent.unconfirmedKeys(acceptedSnapshot);
-    }
+  LastGoodObjects accepted() {
+    return accepted;
+  }
 
-    /** Returns the intent in effect, or null if there is none. Any thread may call this method. */
-    @Nullable Intent intent() {
-        return intent;
-    }
+  /** Returns the {@link EffectiveIntentBuilder#id} of the accepted objects. */
+  @Nullable String acceptedHash() {
+    return acceptedHash;
+  }
 
-    @Nullable LoadedSnapshot lastReading() {
-        return lastReading;
-    }
+  /** Returns the names of the Nodes whose Ready condition is Unknown. */
+  Set<String> unknownNodes() {
+    return unknownNodes;
+  }
 
-    LastGoodObjects accepted() {
-        return accepted;
-    }
-
-    /** Returns the {@link EffectiveIntentBuilder#id} of the accepted objects. */
-    @Nullable String acceptedHash() {
-        return acceptedHash;
-    }
-
-    /** Returns the names of the Nodes whose Ready condition is Unknown. */
-    Set<String> unknownNodes() {
-        return unknownNodes;
-    }
-
-    ReservedCidrs reservedCidrs() {
-        return reservedCidrs;
-    }
+  ReservedCidrs reservedCidrs() {
+    return reservedCidrs;
+  }
 }

@@ -31,114 +31,113 @@ import org.jspecify.annotations.Nullable;
  * except for {@link #onPublished}.
  */
 final class JournalLossCheck {
-    private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
-    private static final Duration SETTLING_TIME = Duration.ofMinutes(10);
-    private static final Duration LONG_INTERVAL = Duration.ofHours(1);
-    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration SETTLING_TIME = Duration.ofMinutes(10);
+  private static final Duration LONG_INTERVAL = Duration.ofHours(1);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
-    private final IntentReconciler reconciler;
-    private final RecordLookup storedRecords;
-    private final RecordPublicKey authority;
+  private final IntentReconciler reconciler;
+  private final RecordLookup storedRecords;
+  private final RecordPublicKey authority;
 
-    /** The hash of the last checked version of each record, by the hash of its slot. */
-    private final Map<Bytes, Bytes> checked = new ConcurrentHashMap<>();
+  /** The hash of the last checked version of each record, by the hash of its slot. */
+  private final Map<Bytes, Bytes> checked = new ConcurrentHashMap<>();
 
-    private final long started = System.nanoTime();
-    private @Nullable Long lastRunNanos;
-    private volatile @Nullable Cidr fabricCidr;
+  private final long started = System.nanoTime();
+  private @Nullable Long lastRunNanos;
+  private volatile @Nullable Cidr fabricCidr;
 
-    JournalLossCheck(
-            IntentReconciler reconciler, RecordLookup storedRecords, RecordPublicKey authority) {
-        this.reconciler = reconciler;
-        this.storedRecords = storedRecords;
-        this.authority = authority;
+  JournalLossCheck(
+      IntentReconciler reconciler, RecordLookup storedRecords, RecordPublicKey authority) {
+    this.reconciler = reconciler;
+    this.storedRecords = storedRecords;
+    this.authority = authority;
+  }
+
+  /**
+   * Marks newly published records as checked, because the entities that just published them cannot
+   * have lost them.
+   */
+  void onPublished(List<SignedRecord> records) {
+    records.forEach(record -> checked.put(record.slotHash(), record.hash()));
+    noteSettings(records);
+  }
+
+  /**
+   * Reads the fabric CIDR from the stored records unless it is already known. Does not contact any
+   * entity.
+   */
+  void loadSettings() throws InterruptedException, ExecutionException, TimeoutException {
+    if (fabricCidr == null) {
+      noteSettings(storedRecords());
     }
+  }
 
-    /**
-     * Marks newly published records as checked, because the entities that just published them
-     * cannot have lost them.
-     */
-    void onPublished(List<SignedRecord> records) {
-        records.forEach(record -> checked.put(record.slotHash(), record.hash()));
-        noteSettings(records);
+  private void noteSettings(List<SignedRecord> records) {
+    for (var record : records) {
+      if (record.type().equals(RecordType.FABRIC_SETTINGS)
+          && record.decodePayload() instanceof FabricSettings settings) {
+        fabricCidr = settings.fabricCidr();
+      }
     }
+  }
 
-    /**
-     * Reads the fabric CIDR from the stored records unless it is already known. Does not contact
-     * any entity.
-     */
-    void loadSettings() throws InterruptedException, ExecutionException, TimeoutException {
-        if (fabricCidr == null) {
-            noteSettings(storedRecords());
-        }
-    }
+  /**
+   * Returns the fabric CIDR from the most recently seen fabric settings, or null if none have been
+   * seen.
+   */
+  @Nullable Cidr fabricCidr() {
+    return fabricCidr;
+  }
 
-    private void noteSettings(List<SignedRecord> records) {
-        for (var record : records) {
-            if (record.type().equals(RecordType.FABRIC_SETTINGS)
-                    && record.decodePayload() instanceof FabricSettings settings) {
-                fabricCidr = settings.fabricCidr();
-            }
-        }
-    }
+  /**
+   * Makes the next run check all records again, because a database may have lost data during an
+   * outage.
+   */
+  void invalidate() {
+    checked.clear();
+    lastRunNanos = null;
+  }
 
-    /**
-     * Returns the fabric CIDR from the most recently seen fabric settings, or null if none have
-     * been seen.
-     */
-    @Nullable Cidr fabricCidr() {
-        return fabricCidr;
+  /**
+   * Checks the journal for lost records if the check interval has elapsed, and blocks until the
+   * check completes.
+   */
+  void run()
+      throws IntentReconciler.NoReplyException,
+          InterruptedException,
+          ExecutionException,
+          TimeoutException {
+    long now = System.nanoTime() - started;
+    var interval =
+        now > SETTLING_TIME.toNanos()
+            ? LONG_INTERVAL
+            : now > SHORT_INTERVAL.toNanos() ? SHORT_INTERVAL : Duration.ZERO;
+    if (lastRunNanos != null && now - lastRunNanos < interval.toNanos()) {
+      return;
     }
+    if (interval.equals(LONG_INTERVAL)) {
+      checked.clear();
+    }
+    var records = storedRecords();
+    var unchecked =
+        records.stream()
+            .filter(record -> !Objects.equals(record.hash(), checked.get(record.slotHash())))
+            .toList();
+    reconciler.recoverRecords(unchecked);
+    checked
+        .keySet()
+        .retainAll(records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet()));
+    onPublished(unchecked);
+    lastRunNanos = now;
+  }
 
-    /**
-     * Makes the next run check all records again, because a database may have lost data during an
-     * outage.
-     */
-    void invalidate() {
-        checked.clear();
-        lastRunNanos = null;
-    }
-
-    /**
-     * Checks the journal for lost records if the check interval has elapsed, and blocks until the
-     * check completes.
-     */
-    void run()
-            throws IntentReconciler.NoReplyException,
-                    InterruptedException,
-                    ExecutionException,
-                    TimeoutException {
-        long now = System.nanoTime() - started;
-        var interval =
-                now > SETTLING_TIME.toNanos()
-                        ? LONG_INTERVAL
-                        : now > SHORT_INTERVAL.toNanos() ? SHORT_INTERVAL : Duration.ZERO;
-        if (lastRunNanos != null && now - lastRunNanos < interval.toNanos()) {
-            return;
-        }
-        if (interval.equals(LONG_INTERVAL)) {
-            checked.clear();
-        }
-        var records = storedRecords();
-        var unchecked =
-                records.stream()
-                        .filter(record ->
-                                !Objects.equals(record.hash(), checked.get(record.slotHash())))
-                        .toList();
-        reconciler.recoverRecords(unchecked);
-        checked.keySet()
-                .retainAll(
-                        records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet()));
-        onPublished(unchecked);
-        lastRunNanos = now;
-    }
-
-    /** Returns the authority's records as the local node agent stores them. */
-    List<SignedRecord> storedRecords()
-            throws InterruptedException, ExecutionException, TimeoutException {
-        return storedRecords
-                .of(authority)
-                .toCompletableFuture()
-                .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    }
+  /** Returns the authority's records as the local node agent stores them. */
+  List<SignedRecord> storedRecords()
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return storedRecords
+        .of(authority)
+        .toCompletableFuture()
+        .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
 }

@@ -48,186 +48,174 @@ import java.util.TreeSet;
  * not issue them again.
  */
 public final class OfflineAuthorityRunner {
-    /** The name under which offline enrollment registers as a user of the journal. */
-    private static final String JOURNAL_USER = "enrollment";
+  /** The name under which offline enrollment registers as a user of the journal. */
+  private static final String JOURNAL_USER = "enrollment";
 
-    /**
-     * The maximum size of the policy records in an enrollment. Above it, a node receives only the
-     * index, from which it learns that it must wait for the policies.
-     */
-    private static final int MAX_POLICY_BYTES = 256 * 1024;
+  /**
+   * The maximum size of the policy records in an enrollment. Above it, a node receives only the
+   * index, from which it learns that it must wait for the policies.
+   */
+  private static final int MAX_POLICY_BYTES = 256 * 1024;
 
-    private OfflineAuthorityRunner() {}
+  private OfflineAuthorityRunner() {}
 
-    /** The result of an offline enrollment run. */
-    public sealed interface Result {
-        /** A successful run, with all records published in this run or earlier. */
-        record Enrolled(List<SignedRecord> published, List<String> problems) implements Result {
-            public Enrolled {
-                published = List.copyOf(published);
-                problems = List.copyOf(problems);
-            }
+  /** The result of an offline enrollment run. */
+  public sealed interface Result {
+    /** A successful run, with all records published in this run or earlier. */
+    record Enrolled(List<SignedRecord> published, List<String> problems) implements Result {
+      public Enrolled {
+        published = List.copyOf(published);
+        problems = List.copyOf(problems);
+      }
 
-            /** Returns the node grants among the published records. */
-            public List<NodeGrant> grants() {
-                return SignedRecordFilters.payloads(published, NodeGrant.class);
-            }
-        }
-
-        record Rejected(List<ManifestError> errors) implements Result {}
-
-        record Unreadable(String reason) implements Result {}
+      /** Returns the node grants among the published records. */
+      public List<NodeGrant> grants() {
+        return SignedRecordFilters.payloads(published, NodeGrant.class);
+      }
     }
 
-    /**
-     * Reconciles the journal with the manifests and node registrations once.
-     *
-     * @param journal the journal of the cloud node; no other process may be using it
-     * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
-     * @param hasPolicies false if the manifests are an excerpt without the fabric's network
-     *     policies, which must not be published as an empty set of policies
-     */
-    public static Result run(
-            AuthorityDirectories directories,
-            JournalSettings journal,
-            SortedSet<Cidr> localRoutes,
-            boolean hasPolicies)
-            throws IOException {
-        var registrations = new RegistrationStore(directories.registrations()).read();
-        return switch (new ManifestDirectoryReader(directories.intent()).read()) {
-            case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
-            case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
-            case IntentResult.Loaded(var intent, _, var good) -> {
-                var result =
-                        run(
-                                directories,
-                                journal,
-                                new DesiredState(
-                                        registrations.withoutRevoked(
-                                                hasPolicies
-                                                        ? intent
-                                                        : intent.withPolicies(
-                                                                PolicyIntent.UNKNOWN)),
-                                        registrations.byNode(),
-                                        new ReservedCidrs(good).withRoutes(localRoutes)),
-                                registrations.problems());
-                new LastGoodObjectsFile(directories.lastGood()).write(good);
-                yield result;
-            }
-        };
-    }
+    record Rejected(List<ManifestError> errors) implements Result {}
 
-    private static Result run(
-            AuthorityDirectories directories,
-            JournalSettings settings,
-            DesiredState desired,
-            List<Problem> problems)
-            throws IOException {
-        var cluster = desired.intent().fabric().cluster();
-        var cores = new EntityFactory(cluster, RecordSigningKeyFile.read(directories.key()));
-        var modeCheck =
-                new CloudNodeCountCheck(
-                        cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
-        try (var journal = Journal.open(settings, modeCheck);
-                var entities = new LocalEntityClient(journal, cores)) {
-            var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());
-            var all = new ArrayList<>(problems);
-            all.addAll(reconciler.reconcile(desired));
-            all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
-            var published =
-                    Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
-            return new Result.Enrolled(published, Texts.of(all));
-        } catch (JournalException | IntentReconciler.NoReplyException failure) {
-            throw new IOException(failure.getMessage(), failure);
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
-            throw new IOException("enrollment was interrupted; run the command again", stopped);
-        }
-    }
+    record Unreadable(String reason) implements Result {}
+  }
 
-    /**
-     * Selects the records that a node needs for its first start: the trust bundle, the fabric
-     * settings, its own grant, the grants of connectors and cloud nodes, and the records with which
-     * it enforces network policies before it has reached another node. A spare also gets the
-     * records with which it connects to its neighbors.
-     */
-    public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
-        var connectors = new TreeSet<Subject>();
-        for (var settings : SignedRecordFilters.payloads(published, FabricSettings.class)) {
-            connectors.addAll(settings.connectors().keySet());
-        }
-        // These come first, because a node ignores some of them once it has stored its own grant.
-        var records = new ArrayList<>(neighborRecords(node, published));
+  /**
+   * Reconciles the journal with the manifests and node registrations once.
+   *
+   * @param journal the journal of the cloud node; no other process may be using it
+   * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
+   * @param hasPolicies false if the manifests are an excerpt without the fabric's network policies,
+   *     which must not be published as an empty set of policies
+   */
+  public static Result run(
+      AuthorityDirectories directories,
+      JournalSettings journal,
+      SortedSet<Cidr> localRoutes,
+      boolean hasPolicies)
+      throws IOException {
+    var registrations = new RegistrationStore(directories.registrations()).read();
+    return switch (new ManifestDirectoryReader(directories.intent()).read()) {
+      case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
+      case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
+      case IntentResult.Loaded(var intent, _, var good) -> {
+        var result =
+            run(
+                directories,
+                journal,
+                new DesiredState(
+                    registrations.withoutRevoked(
+                        hasPolicies ? intent : intent.withPolicies(PolicyIntent.UNKNOWN)),
+                    registrations.byNode(),
+                    new ReservedCidrs(good).withRoutes(localRoutes)),
+                registrations.problems());
+        new LastGoodObjectsFile(directories.lastGood()).write(good);
+        yield result;
+      }
+    };
+  }
+
+  private static Result run(
+      AuthorityDirectories directories,
+      JournalSettings settings,
+      DesiredState desired,
+      List<Problem> problems)
+      throws IOException {
+    var cluster = desired.intent().fabric().cluster();
+    var cores = new EntityFactory(cluster, RecordSigningKeyFile.read(directories.key()));
+    var modeCheck =
+        new CloudNodeCountCheck(cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
+    try (var journal = Journal.open(settings, modeCheck);
+        var entities = new LocalEntityClient(journal, cores)) {
+      var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());
+      var all = new ArrayList<>(problems);
+      all.addAll(reconciler.reconcile(desired));
+      all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
+      var published = Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
+      return new Result.Enrolled(published, Texts.of(all));
+    } catch (JournalException | IntentReconciler.NoReplyException failure) {
+      throw new IOException(failure.getMessage(), failure);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new IOException("enrollment was interrupted; run the command again", stopped);
+    }
+  }
+
+  /**
+   * Selects the records that a node needs for its first start: the trust bundle, the fabric
+   * settings, its own grant, the grants of connectors and cloud nodes, and the records with which
+   * it enforces network policies before it has reached another node. A spare also gets the records
+   * with which it connects to its neighbors.
+   */
+  public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
+    var connectors = new TreeSet<Subject>();
+    for (var settings : SignedRecordFilters.payloads(published, FabricSettings.class)) {
+      connectors.addAll(settings.connectors().keySet());
+    }
+    // These come first, because a node ignores some of them once it has stored its own grant.
+    var records = new ArrayList<>(neighborRecords(node, published));
+    published.stream().filter(record -> isNeededBy(record, node, connectors)).forEach(records::add);
+    var ownScopes =
+        SignedRecordFilters.decoded(records).stream()
+            .filter(
+                record -> record.payload() instanceof NodeGrant grant && grant.name().equals(node))
+            .map(record -> record.header().scope())
+            .toList();
+    var policies =
+        SignedRecordFilters.newest(
+            published.stream().filter(record -> isPolicyRecordFor(record, ownScopes)).toList());
+    boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
+    policies.stream()
+        .filter(record -> fit || record.type().equals(RecordType.POLICY_INDEX))
+        .forEach(records::add);
+    return List.copyOf(records);
+  }
+
+  private static List<SignedRecord> neighborRecords(
+      String node, Collection<SignedRecord> published) {
+    var spares =
+        SignedRecordFilters.payloads(published, NodeGrant.class).stream()
+            .filter(grant -> grant.name().equals(node) && grant.isSpare())
+            .toList();
+    return SignedRecordFilters.newest(
         published.stream()
-                .filter(record -> isNeededBy(record, node, connectors))
-                .forEach(records::add);
-        var ownScopes =
-                SignedRecordFilters.decoded(records).stream()
-                        .filter(record ->
-                                record.payload() instanceof NodeGrant grant
-                                        && grant.name().equals(node))
-                        .map(record -> record.header().scope())
-                        .toList();
-        var policies =
-                SignedRecordFilters.newest(
-                        published.stream()
-                                .filter(record -> isPolicyRecordFor(record, ownScopes))
-                                .toList());
-        boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
-        policies.stream()
-                .filter(record -> fit || record.type().equals(RecordType.POLICY_INDEX))
-                .forEach(records::add);
-        return List.copyOf(records);
-    }
+            .filter(record -> spares.stream().anyMatch(spare -> isNeededBySpare(record, spare)))
+            .toList());
+  }
 
-    private static List<SignedRecord> neighborRecords(
-            String node, Collection<SignedRecord> published) {
-        var spares =
-                SignedRecordFilters.payloads(published, NodeGrant.class).stream()
-                        .filter(grant -> grant.name().equals(node) && grant.isSpare())
-                        .toList();
-        return SignedRecordFilters.newest(
-                published.stream()
-                        .filter(record ->
-                                spares.stream().anyMatch(spare -> isNeededBySpare(record, spare)))
-                        .toList());
+  /**
+   * Selects the spare's Communities, the grants of their members at its site, and all revocations.
+   */
+  private static boolean isNeededBySpare(SignedRecord record, NodeGrant spare) {
+    if (record.scope() instanceof Scope.OfCommunity(var name)) {
+      return spare.communities().contains(name);
     }
+    return switch (record.decodePayload()) {
+      case Revocation _ -> record.scope() instanceof Scope.Fabric;
+      case NodeGrant grant ->
+          grant.isEdge()
+              && !grant.name().equals(spare.name())
+              && grant.site().equals(spare.site())
+              && grant.mayReach(spare);
+      case null, default -> false;
+    };
+  }
 
-    /**
-     * Selects the spare's Communities, the grants of their members at its site, and all
-     * revocations.
-     */
-    private static boolean isNeededBySpare(SignedRecord record, NodeGrant spare) {
-        if (record.scope() instanceof Scope.OfCommunity(var name)) {
-            return spare.communities().contains(name);
-        }
-        return switch (record.decodePayload()) {
-            case Revocation _ -> record.scope() instanceof Scope.Fabric;
-            case NodeGrant grant ->
-                    grant.isEdge()
-                            && !grant.name().equals(spare.name())
-                            && grant.site().equals(spare.site())
-                            && grant.mayReach(spare);
-            case null, default -> false;
-        };
-    }
+  private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {
+    var type = record.type();
+    return type.equals(RecordType.POLICY_INDEX)
+        || type.equals(RecordType.POLICY_BUCKET)
+        || (type.equals(RecordType.NODE_PODS) && ownScopes.contains(record.scope()));
+  }
 
-    private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {
-        var type = record.type();
-        return type.equals(RecordType.POLICY_INDEX)
-                || type.equals(RecordType.POLICY_BUCKET)
-                || (type.equals(RecordType.NODE_PODS) && ownScopes.contains(record.scope()));
-    }
-
-    private static boolean isNeededBy(
-            SignedRecord record, String node, SortedSet<Subject> connectors) {
-        return switch (record.decodePayload()) {
-            case TrustBundle _, FabricSettings _ -> true;
-            case NodeGrant grant ->
-                    grant.name().equals(node)
-                            || grant.roles().contains(Role.CLOUD)
-                            || connectors.contains(record.subject());
-            case null, default -> false;
-        };
-    }
+  private static boolean isNeededBy(
+      SignedRecord record, String node, SortedSet<Subject> connectors) {
+    return switch (record.decodePayload()) {
+      case TrustBundle _, FabricSettings _ -> true;
+      case NodeGrant grant ->
+          grant.name().equals(node)
+              || grant.roles().contains(Role.CLOUD)
+              || connectors.contains(record.subject());
+      case null, default -> false;
+    };
+  }
 }

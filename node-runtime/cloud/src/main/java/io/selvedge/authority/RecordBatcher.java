@@ -19,68 +19,67 @@ import org.jspecify.annotations.Nullable;
  * non-blocking.
  */
 final class RecordBatcher {
-    private static final Backoff BATCH_DELAY =
-            Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
+  private static final Backoff BATCH_DELAY =
+      Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-    /**
-     * The number of records in a batch at which the delay before the next batch is doubled. A
-     * smaller batch resets the delay, because it is probably a single change that a user is waiting
-     * for.
-     */
-    private static final int LARGE_BATCH_SIZE = 8;
+  /**
+   * The number of records in a batch at which the delay before the next batch is doubled. A smaller
+   * batch resets the delay, because it is probably a single change that a user is waiting for.
+   */
+  private static final int LARGE_BATCH_SIZE = 8;
 
-    private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
-    private final List<SignedRecord> queued = new ArrayList<>();
-    private final Backoff delay;
-    private @Nullable Thread forwarder;
+  private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
+  private final List<SignedRecord> queued = new ArrayList<>();
+  private final Backoff delay;
+  private @Nullable Thread forwarder;
 
-    RecordBatcher() {
-        this(BATCH_DELAY);
+  RecordBatcher() {
+    this(BATCH_DELAY);
+  }
+
+  RecordBatcher(Backoff delay) {
+    this.delay = delay;
+  }
+
+  /** Adds a listener for future batches. Listeners are called by one thread at a time. */
+  void addListener(Consumer<List<SignedRecord>> listener) {
+    listeners.add(listener);
+  }
+
+  synchronized void add(List<SignedRecord> records) {
+    queued.addAll(records);
+    if (forwarder == null) {
+      forwarder = Thread.ofVirtual().name("publishing").start(this::forward);
     }
+  }
 
-    RecordBatcher(Backoff delay) {
-        this.delay = delay;
+  /**
+   * Ends the delay of a large batch, because the change that produced it is complete. A small batch
+   * still waits, so that a series of small changes is forwarded together.
+   */
+  synchronized void flush() {
+    if (queued.size() >= LARGE_BATCH_SIZE) {
+      LockSupport.unpark(forwarder);
     }
+  }
 
-    /** Adds a listener for future batches. Listeners are called by one thread at a time. */
-    void addListener(Consumer<List<SignedRecord>> listener) {
-        listeners.add(listener);
+  private void forward() {
+    var backoff = delay;
+    for (var records = take(); !records.isEmpty(); records = take()) {
+      for (var listener : listeners) {
+        listener.accept(records);
+      }
+      backoff = records.size() < LARGE_BATCH_SIZE ? backoff.reset() : backoff.doubled();
+      LockSupport.parkNanos(backoff.pause().toNanos());
     }
+  }
 
-    synchronized void add(List<SignedRecord> records) {
-        queued.addAll(records);
-        if (forwarder == null) {
-            forwarder = Thread.ofVirtual().name("publishing").start(this::forward);
-        }
+  private synchronized List<SignedRecord> take() {
+    var taken = List.copyOf(queued);
+    queued.clear();
+    if (taken.isEmpty()) {
+      forwarder = null;
     }
-
-    /**
-     * Ends the delay of a large batch, because the change that produced it is complete. A small
-     * batch still waits, so that a series of small changes is forwarded together.
-     */
-    synchronized void flush() {
-        if (queued.size() >= LARGE_BATCH_SIZE) {
-            LockSupport.unpark(forwarder);
-        }
-    }
-
-    private void forward() {
-        var backoff = delay;
-        for (var records = take(); !records.isEmpty(); records = take()) {
-            for (var listener : listeners) {
-                listener.accept(records);
-            }
-            backoff = records.size() < LARGE_BATCH_SIZE ? backoff.reset() : backoff.doubled();
-            LockSupport.parkNanos(backoff.pause().toNanos());
-        }
-    }
-
-    private synchronized List<SignedRecord> take() {
-        var taken = List.copyOf(queued);
-        queued.clear();
-        if (taken.isEmpty()) {
-            forwarder = null;
-        }
-        return taken;
-    }
+    return taken;
+  }
 }

@@ -19,73 +19,73 @@ import java.util.function.LongSupplier;
  * their Node. Not thread-safe, except for {@link #updateDerivedServices}.
  */
 final class ServiceIntentEnricher {
-    private final JournalLossCheck lossCheck;
-    private final boolean resumesDerivedServices;
-    private final LongSupplier uptimeMillis;
-    private final NodeUnknownEndpointTracker outages = new NodeUnknownEndpointTracker();
-    private final DerivedServiceIpAllocator derivedServices = new DerivedServiceIpAllocator();
-    private volatile DerivedServiceIpAllocator.DesiredServices derivedRequest =
-            DerivedServiceIpAllocator.DesiredServices.UNKNOWN;
-    private boolean resumed;
-    private long due = Long.MAX_VALUE;
+  private final JournalLossCheck lossCheck;
+  private final boolean resumesDerivedServices;
+  private final LongSupplier uptimeMillis;
+  private final NodeUnknownEndpointTracker outages = new NodeUnknownEndpointTracker();
+  private final DerivedServiceIpAllocator derivedServices = new DerivedServiceIpAllocator();
+  private volatile DerivedServiceIpAllocator.DesiredServices derivedRequest =
+      DerivedServiceIpAllocator.DesiredServices.UNKNOWN;
+  private boolean resumed;
+  private long due = Long.MAX_VALUE;
 
-    /**
-     * Creates the adjuster.
-     *
-     * @param resumesDerivedServices whether only the published records store the addresses of
-     *     derived Services, as with a manifest directory
-     */
-    ServiceIntentEnricher(
-            JournalLossCheck lossCheck, boolean resumesDerivedServices, LongSupplier uptimeMillis) {
-        this.lossCheck = lossCheck;
-        this.resumesDerivedServices = resumesDerivedServices;
-        this.uptimeMillis = uptimeMillis;
-    }
+  /**
+   * Creates the adjuster.
+   *
+   * @param resumesDerivedServices whether only the published records store the addresses of derived
+   *     Services, as with a manifest directory
+   */
+  ServiceIntentEnricher(
+      JournalLossCheck lossCheck, boolean resumesDerivedServices, LongSupplier uptimeMillis) {
+    this.lossCheck = lossCheck;
+    this.resumesDerivedServices = resumesDerivedServices;
+    this.uptimeMillis = uptimeMillis;
+  }
 
-    void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
-        derivedRequest = request;
-    }
+  void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
+    derivedRequest = request;
+  }
 
-    /**
-     * Returns the adjusted intent. The first call continues from the published records, so that a
-     * restart changes no address or flag.
-     *
-     * @param unknownNodes the names of the Nodes whose Ready condition is Unknown
-     */
-    Intent adjust(Intent desired, Set<String> unknownNodes)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        if (!resumed) {
-            for (var record : lossCheck.storedRecords()) {
-                if (record.type().equals(RecordType.SERVICE_SPEC)
-                        && record.decodePayload() instanceof ServiceSpec part) {
-                    outages.resume(part);
-                    if (resumesDerivedServices) {
-                        derivedServices.resume(part);
-                    }
-                }
-            }
-            resumed = true;
+  /**
+   * Returns the adjusted intent. The first call continues from the published records, so that a
+   * restart changes no address or flag.
+   *
+   * @param unknownNodes the names of the Nodes whose Ready condition is Unknown
+   */
+  Intent adjust(Intent desired, Set<String> unknownNodes)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    if (!resumed) {
+      for (var record : lossCheck.storedRecords()) {
+        if (record.type().equals(RecordType.SERVICE_SPEC)
+            && record.decodePayload() instanceof ServiceSpec part) {
+          outages.resume(part);
+          if (resumesDerivedServices) {
+            derivedServices.resume(part);
+          }
         }
-        var services =
-                derivedServices.addTo(
-                        outages.next(desired.services(), unknownNodes, uptimeMillis.getAsLong()),
-                        desired.fabric().serviceCidrs(),
-                        derivedRequest);
-        due = outages.due();
-        return desired.withServices(services);
+      }
+      resumed = true;
     }
+    var services =
+        derivedServices.addTo(
+            outages.next(desired.services(), unknownNodes, uptimeMillis.getAsLong()),
+            desired.fabric().serviceCidrs(),
+            derivedRequest);
+    due = outages.due();
+    return desired.withServices(services);
+  }
 
-    Collection<Problem> problems() {
-        return derivedServices.problems();
-    }
+  Collection<Problem> problems() {
+    return derivedServices.problems();
+  }
 
-    /**
-     * Returns and clears the uptime at which the flags next change, which is {@link Long#MAX_VALUE}
-     * if no change is pending.
-     */
-    long takeDue() {
-        long result = due;
-        due = Long.MAX_VALUE;
-        return result;
-    }
+  /**
+   * Returns and clears the uptime at which the flags next change, which is {@link Long#MAX_VALUE}
+   * if no change is pending.
+   */
+  long takeDue() {
+    long result = due;
+    due = Long.MAX_VALUE;
+    return result;
+  }
 }

@@ -22,30 +22,29 @@ import java.util.function.Consumer;
  *     stops being active; must not block
  */
 record SingletonLeaderElection(String name, Consumer<Boolean> onActiveChanged)
-        implements AkkaClusterComponent {
-    @Override
-    public List<String> roles() {
-        return List.of(name);
-    }
+    implements AkkaClusterComponent {
+  @Override
+  public List<String> roles() {
+    return List.of(name);
+  }
 
-    @Override
-    public void startOn(ActorSystem<?> system) {
-        Behavior<Void> singleton =
-                Behaviors.setup(_ -> {
-                    onActiveChanged.accept(true);
-                    return Behaviors.receive(Void.class)
-                            .onSignal(
-                                    PostStop.class,
-                                    _ -> {
-                                        onActiveChanged.accept(false);
-                                        return Behaviors.same();
-                                    })
-                            .build();
-                });
-        ClusterSingleton.get(system)
-                .init(
-                        SingletonActor.of(singleton, name)
-                                .withSettings(
-                                        ClusterSingletonSettings.create(system).withRole(name)));
-    }
+  @Override
+  public void startOn(ActorSystem<?> system) {
+    Behavior<Void> singleton =
+        Behaviors.setup(_ -> {
+          onActiveChanged.accept(true);
+          return Behaviors.receive(Void.class)
+              .onSignal(
+                  PostStop.class,
+                  _ -> {
+                    onActiveChanged.accept(false);
+                    return Behaviors.same();
+                  })
+              .build();
+        });
+    ClusterSingleton.get(system)
+        .init(
+            SingletonActor.of(singleton, name)
+                .withSettings(ClusterSingletonSettings.create(system).withRole(name)));
+  }
 }

@@ -16,13 +16,13 @@ import scala.jdk.javaapi.FutureConverters;
  * instantiates this class by its name in {@code bootstrap.conf}.
  */
 public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings settings)
-        implements JoinDecider {
-    @Override
-    public Future<JoinDecision> decide(SeedNodesInformation information) {
-        var search = ContactPointDiscovery.of(system).search();
-        return FutureConverters.asScala(
-                CompletableFuture.supplyAsync(
-                        () -> search.decide(information.getSeedNodesObservations()),
-                        task -> Thread.ofVirtual().name("bootstrap").start(task)));
-    }
+    implements JoinDecider {
+  @Override
+  public Future<JoinDecision> decide(SeedNodesInformation information) {
+    var search = ContactPointDiscovery.of(system).search();
+    return FutureConverters.asScala(
+        CompletableFuture.supplyAsync(
+            () -> search.decide(information.getSeedNodesObservations()),
+            task -> Thread.ofVirtual().name("bootstrap").start(task)));
+  }
 }

@@ -24,32 +24,33 @@ import java.util.function.Supplier;
  *     queried
  */
 public record CloudNodeDiscoverySources(
-        Supplier<Map<IpAddress, List<IpAddress>>> recorded,
-        List<IpAddress> configured,
-        Path serviceAccount,
-        String podSelector) {
-    public CloudNodeDiscoverySources {
-        configured = List.copyOf(configured);
-    }
+    Supplier<Map<IpAddress, List<IpAddress>>> recorded,
+    List<IpAddress> configured,
+    Path serviceAccount,
+    String podSelector) {
+  public CloudNodeDiscoverySources {
+    configured = List.copyOf(configured);
+  }
 
-    SortedSet<IpAddress> all() {
-        var all = new TreeSet<>(recorded.get().keySet());
-        all.addAll(configured);
-        return all;
-    }
+  SortedSet<IpAddress> all() {
+    var all = new TreeSet<>(recorded.get().keySet());
+    all.addAll(configured);
+    return all;
+  }
 
-    /**
-     * Returns the fabric addresses of the cloud nodes whose hosts have one of the given addresses.
-     * Pod IPs can be passed, because these pods use the host network.
-     */
-    SortedSet<IpAddress> onHosts(Set<IpAddress> hostAddresses) {
-        var found = new TreeSet<IpAddress>();
-        recorded.get()
-                .forEach((node, addresses) -> {
-                    if (!Collections.disjoint(addresses, hostAddresses)) {
-                        found.add(node);
-                    }
-                });
-        return found;
-    }
+  /**
+   * Returns the fabric addresses of the cloud nodes whose hosts have one of the given addresses.
+   * Pod IPs can be passed, because these pods use the host network.
+   */
+  SortedSet<IpAddress> onHosts(Set<IpAddress> hostAddresses) {
+    var found = new TreeSet<IpAddress>();
+    recorded
+        .get()
+        .forEach((node, addresses) -> {
+          if (!Collections.disjoint(addresses, hostAddresses)) {
+            found.add(node);
+          }
+        });
+    return found;
+  }
 }

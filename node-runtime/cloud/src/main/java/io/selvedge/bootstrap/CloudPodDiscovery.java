@@ -30,91 +30,89 @@ import org.slf4j.LoggerFactory;
  * therefore run in the background, and callers never wait. Thread-safe.
  */
 final class CloudPodDiscovery {
-    private static final Logger LOG = LoggerFactory.getLogger(CloudPodDiscovery.class);
-    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(3);
-    private static final int FILE_MAX = 1024 * 1024;
-    private static final String TOKEN = "token";
-    private static final String CA = "ca.crt";
+  private static final Logger LOG = LoggerFactory.getLogger(CloudPodDiscovery.class);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(3);
+  private static final int FILE_MAX = 1024 * 1024;
+  private static final String TOKEN = "token";
+  private static final String CA = "ca.crt";
 
-    private final ActorSystem system;
-    private final CloudNodeDiscoverySources peers;
-    private final Semaphore lookupPermit = new Semaphore(1);
-    private volatile Set<IpAddress> addresses = Set.of();
-    private @Nullable ServiceDiscovery discovery;
-    private String credentials = "";
-    private String lastError = "";
+  private final ActorSystem system;
+  private final CloudNodeDiscoverySources peers;
+  private final Semaphore lookupPermit = new Semaphore(1);
+  private volatile Set<IpAddress> addresses = Set.of();
+  private @Nullable ServiceDiscovery discovery;
+  private String credentials = "";
+  private String lastError = "";
 
-    /**
-     * Creates the tracker.
-     *
-     * @param system an actor system whose configuration includes {@link #settings}
-     */
-    CloudPodDiscovery(ActorSystem system, CloudNodeDiscoverySources peers) {
-        this.system = system;
-        this.peers = peers;
+  /**
+   * Creates the tracker.
+   *
+   * @param system an actor system whose configuration includes {@link #settings}
+   */
+  CloudPodDiscovery(ActorSystem system, CloudNodeDiscoverySources peers) {
+    this.system = system;
+    this.peers = peers;
+  }
+
+  static Config settings(Path serviceAccount) {
+    return ConfigFactory.parseMap(
+            Map.of(
+                "api-token-path", serviceAccount.resolve(TOKEN).toString(),
+                "api-ca-path", serviceAccount.resolve(CA).toString(),
+                "pod-namespace-path", serviceAccount.resolve("namespace").toString()))
+        .atPath("akka.discovery.kubernetes-api");
+  }
+
+  /** Returns the pod addresses from the last lookup, or an empty set if that lookup failed. */
+  Set<IpAddress> addresses() {
+    return addresses;
+  }
+
+  /** Starts a lookup on a background thread, unless one is already in progress. */
+  void refresh() {
+    if (!peers.podSelector().isBlank() && lookupPermit.tryAcquire()) {
+      Thread.ofVirtual().name("running-pods").start(this::lookup);
     }
+  }
 
-    static Config settings(Path serviceAccount) {
-        return ConfigFactory.parseMap(
-                        Map.of(
-                                "api-token-path", serviceAccount.resolve(TOKEN).toString(),
-                                "api-ca-path", serviceAccount.resolve(CA).toString(),
-                                "pod-namespace-path",
-                                        serviceAccount.resolve("namespace").toString()))
-                .atPath("akka.discovery.kubernetes-api");
+  private void lookup() {
+    try {
+      var resolved =
+          currentDiscovery()
+              .lookup(peers.podSelector(), LOOKUP_TIMEOUT)
+              .toCompletableFuture()
+              .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .join();
+      addresses =
+          resolved.getAddresses().stream()
+              .map(pod -> IpAddress.parse(pod.host()))
+              .collect(Collectors.toUnmodifiableSet());
+      lastError = "";
+    } catch (IOException | RuntimeException failed) {
+      addresses = Set.of();
+      logOnce(Objects.requireNonNullElse(failed.getCause(), failed).toString());
+    } finally {
+      lookupPermit.release();
     }
+  }
 
-    /** Returns the pod addresses from the last lookup, or an empty set if that lookup failed. */
-    Set<IpAddress> addresses() {
-        return addresses;
+  private ServiceDiscovery currentDiscovery() throws IOException {
+    var now =
+        BoundedFileReader.text(peers.serviceAccount().resolve(TOKEN), FILE_MAX)
+            + BoundedFileReader.text(peers.serviceAccount().resolve(CA), FILE_MAX);
+    if (discovery == null || !now.equals(credentials)) {
+      discovery = new KubernetesApiServiceDiscovery(system);
+      credentials = now;
     }
+    return discovery;
+  }
 
-    /** Starts a lookup on a background thread, unless one is already in progress. */
-    void refresh() {
-        if (!peers.podSelector().isBlank() && lookupPermit.tryAcquire()) {
-            Thread.ofVirtual().name("running-pods").start(this::lookup);
-        }
+  private void logOnce(String error) {
+    if (!error.equals(lastError)) {
+      LOG.warn(
+          "failed to list cloud node pods in Kubernetes, probing all known cloud" + " nodes: {}",
+          error);
+      lastError = error;
     }
-
-    private void lookup() {
-        try {
-            var resolved =
-                    currentDiscovery()
-                            .lookup(peers.podSelector(), LOOKUP_TIMEOUT)
-                            .toCompletableFuture()
-                            .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                            .join();
-            addresses =
-                    resolved.getAddresses().stream()
-                            .map(pod -> IpAddress.parse(pod.host()))
-                            .collect(Collectors.toUnmodifiableSet());
-            lastError = "";
-        } catch (IOException | RuntimeException failed) {
-            addresses = Set.of();
-            logOnce(Objects.requireNonNullElse(failed.getCause(), failed).toString());
-        } finally {
-            lookupPermit.release();
-        }
-    }
-
-    private ServiceDiscovery currentDiscovery() throws IOException {
-        var now =
-                BoundedFileReader.text(peers.serviceAccount().resolve(TOKEN), FILE_MAX)
-                        + BoundedFileReader.text(peers.serviceAccount().resolve(CA), FILE_MAX);
-        if (discovery == null || !now.equals(credentials)) {
-            discovery = new KubernetesApiServiceDiscovery(system);
-            credentials = now;
-        }
-        return discovery;
-    }
-
-    private void logOnce(String error) {
-        if (!error.equals(lastError)) {
-            LOG.warn(
-                    "failed to list cloud node pods in Kubernetes, probing all known cloud"
-                            + " nodes: {}",
-                    error);
-            lastError = error;
-        }
-    }
+  }
 }

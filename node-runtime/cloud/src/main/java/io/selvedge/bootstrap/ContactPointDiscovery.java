@@ -23,32 +23,29 @@ import scala.jdk.javaapi.CollectionConverters;
  * wait for the Kubernetes API server in every round.
  */
 public final class ContactPointDiscovery extends ServiceDiscovery {
-    private volatile @Nullable AkkaClusterDiscovery search;
+  private volatile @Nullable AkkaClusterDiscovery search;
 
-    static ContactPointDiscovery of(ActorSystem system) {
-        return (ContactPointDiscovery) Discovery.get(system).loadServiceDiscovery("selvedge");
-    }
+  static ContactPointDiscovery of(ActorSystem system) {
+    return (ContactPointDiscovery) Discovery.get(system).loadServiceDiscovery("selvedge");
+  }
 
-    void setSearch(AkkaClusterDiscovery newSearch) {
-        search = newSearch;
-    }
+  void setSearch(AkkaClusterDiscovery newSearch) {
+    search = newSearch;
+  }
 
-    AkkaClusterDiscovery search() {
-        return Objects.requireNonNull(
-                search, "the cluster search must be set before Akka Cluster Bootstrap starts");
-    }
+  AkkaClusterDiscovery search() {
+    return Objects.requireNonNull(
+        search, "the cluster search must be set before Akka Cluster Bootstrap starts");
+  }
 
-    @Override
-    public Future<Resolved> lookup(Lookup lookup, FiniteDuration timeout) {
-        var targets =
-                search().contactPoints().stream()
-                        .map(node ->
-                                new ResolvedTarget(
-                                        AkkaAddressConverter.of(node),
-                                        Option.empty(),
-                                        Option.empty()))
-                        .toList();
-        return Futures.successful(
-                new Resolved(lookup.serviceName(), CollectionConverters.asScala(targets).toList()));
-    }
+  @Override
+  public Future<Resolved> lookup(Lookup lookup, FiniteDuration timeout) {
+    var targets =
+        search().contactPoints().stream()
+            .map(node ->
+                new ResolvedTarget(AkkaAddressConverter.of(node), Option.empty(), Option.empty()))
+            .toList();
+    return Futures.successful(
+        new Resolved(lookup.serviceName(), CollectionConverters.asScala(targets).toList()));
+  }
 }

@@ -34,158 +34,148 @@ import java.util.Objects;
  * class path loads the provider as a Java service.
  */
 public final class CloudAuthorityProvider implements NodeAuthority.Provider {
-    @Override
-    public NodeAuthority open(NodeSettings node, NodeAuthority.AuthorityDependencies host)
-            throws IOException {
-        var settings = AuthoritySettings.of(node);
-        var tokens = ServiceAccountJoinSettings.of(node, settings.directories());
-        var lifetime =
-                new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
-        requireTrustedKey(settings.key(), host.view().get());
-        var cluster = settings.directories() == null ? null : settings.directories().cluster();
-        var objects = new OperatorObjectCache();
-        var exports =
-                cluster != null && cluster.kinds().contains(IntentObjectKind.SERVICE_EXPORT)
-                        ? new ServiceExportStatusWriter(cluster.access())
-                        : null;
-        var authority =
-                CloudAuthority.open(
-                        parts(node, settings, host),
-                        new ClusterSetRecordLookup(host.view(), host.records()),
-                        host.publish(),
-                        exports == null ? objects : objects.andThen(exports));
+  @Override
+  public NodeAuthority open(NodeSettings node, NodeAuthority.AuthorityDependencies host)
+      throws IOException {
+    var settings = AuthoritySettings.of(node);
+    var tokens = ServiceAccountJoinSettings.of(node, settings.directories());
+    var lifetime =
+        new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
+    requireTrustedKey(settings.key(), host.view().get());
+    var cluster = settings.directories() == null ? null : settings.directories().cluster();
+    var objects = new OperatorObjectCache();
+    var exports =
+        cluster != null && cluster.kinds().contains(IntentObjectKind.SERVICE_EXPORT)
+            ? new ServiceExportStatusWriter(cluster.access())
+            : null;
+    var authority =
+        CloudAuthority.open(
+            parts(node, settings, host),
+            new ClusterSetRecordLookup(host.view(), host.records()),
+            host.publish(),
+            exports == null ? objects : objects.andThen(exports));
+    authority.runInBackground(
+        "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
+    var sockets = node.all().getString("authority.console-sockets");
+    if (!sockets.isEmpty()) {
+      authority.shareConsole(Path.of(sockets));
+    }
+    if (cluster != null) {
+      authority.runInBackground(
+          "operator",
+          new Operator(
+                  cluster.access(), objects, new CloudNodeOperatorAdapter(authority, host, tokens))
+              .loop());
+    }
+    var directories = settings.directories();
+    if (directories != null) {
+      var writer = cluster == null ? null : new KubeImportWriter(cluster.access());
+      authority.runInBackground(
+          "global-services",
+          new GlobalServiceSyncLoop(authority, host, node.dns(), writer, exports));
+      var enrollment =
+          TokenJoinServer.enrollment(
+              new AuthorityDirectory(directories.state()), directories.intent(), host);
+      authority.runInBackground("revocations", new RevocationAdoptionLoop(enrollment, host.view()));
+      authority.runInBackground(
+          "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
+      var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);
+      authority.setOfflineEdgeRevoker((offline, reached) ->
+          revoker.update(
+              Objects.requireNonNull(authority.intent()).revokeAfterOffline(),
+              host.view().get(),
+              offline,
+              reached));
+      var kubernetes =
+          cluster == null ? null : new ClusterSetTokenClient(cluster.access(), objects.tokens());
+      var tokenFile = node.all().getString("authority.cluster-token-file");
+      if (kubernetes != null || !tokenFile.isEmpty()) {
         authority.runInBackground(
-                "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
-        var sockets = node.all().getString("authority.console-sockets");
-        if (!sockets.isEmpty()) {
-            authority.shareConsole(Path.of(sockets));
-        }
-        if (cluster != null) {
-            authority.runInBackground(
-                    "operator",
-                    new Operator(
-                                    cluster.access(),
-                                    objects,
-                                    new CloudNodeOperatorAdapter(authority, host, tokens))
-                            .loop());
-        }
-        var directories = settings.directories();
-        if (directories != null) {
-            var writer = cluster == null ? null : new KubeImportWriter(cluster.access());
-            authority.runInBackground(
-                    "global-services",
-                    new GlobalServiceSyncLoop(authority, host, node.dns(), writer, exports));
-            var enrollment =
-                    TokenJoinServer.enrollment(
-                            new AuthorityDirectory(directories.state()),
-                            directories.intent(),
-                            host);
-            authority.runInBackground(
-                    "revocations", new RevocationAdoptionLoop(enrollment, host.view()));
-            authority.runInBackground(
-                    "token-join",
-                    new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
-            var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);
-            authority.setOfflineEdgeRevoker((offline, reached) ->
-                    revoker.update(
-                            Objects.requireNonNull(authority.intent()).revokeAfterOffline(),
-                            host.view().get(),
-                            offline,
-                            reached));
-            var kubernetes =
-                    cluster == null
-                            ? null
-                            : new ClusterSetTokenClient(cluster.access(), objects.tokens());
-            var tokenFile = node.all().getString("authority.cluster-token-file");
-            if (kubernetes != null || !tokenFile.isEmpty()) {
-                authority.runInBackground(
-                        "cluster-join", ClusterSetJoinLoop.of(enrollment, tokenFile, kubernetes));
-            }
-            if (kubernetes != null) {
-                authority.runInBackground(
-                        "cluster-objects",
-                        new ClusterTokenAndStatusLoop(
-                                        enrollment,
-                                        authority,
-                                        host,
-                                        kubernetes,
-                                        TokenJoinServer.port(node),
-                                        new ClusterSetTokenReconciler(
-                                                new ClusterSetTokenManager(enrollment.authority())))
-                                .loop());
-            }
-        }
-        if (settings.directories() != null) {
-            var renewer =
-                    new CertificateRenewer(
-                            new AuthorityDirectory(settings.directories().state()),
-                            lifetime,
-                            host.renewalSender(),
-                            node.enrollment());
-            authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
-        }
-        return authority;
+            "cluster-join", ClusterSetJoinLoop.of(enrollment, tokenFile, kubernetes));
+      }
+      if (kubernetes != null) {
+        authority.runInBackground(
+            "cluster-objects",
+            new ClusterTokenAndStatusLoop(
+                    enrollment,
+                    authority,
+                    host,
+                    kubernetes,
+                    TokenJoinServer.port(node),
+                    new ClusterSetTokenReconciler(
+                        new ClusterSetTokenManager(enrollment.authority())))
+                .loop());
+      }
     }
+    if (settings.directories() != null) {
+      var renewer =
+          new CertificateRenewer(
+              new AuthorityDirectory(settings.directories().state()),
+              lifetime,
+              host.renewalSender(),
+              node.enrollment());
+      authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
+    }
+    return authority;
+  }
 
-    private static CloudAuthority.Parameters parts(
-            NodeSettings node, AuthoritySettings settings, NodeAuthority.AuthorityDependencies host)
-            throws IOException {
-        var own = host.identity().grant();
-        var cloud = new CloudNodeLookup(host.view());
-        var names = cloud.names();
-        names.add(own.name());
-        return new CloudAuthority.Parameters(
-                host.identity().subject().cluster(),
-                own.name(),
-                names,
-                settings.key(),
-                settings.journal(),
-                new CloudAuthority.ApiParameters(
-                        own.fabricAddress(),
-                        node.apiPort(),
-                        TlsStores.in(node.enrollment()),
-                        cloud::isCloudNode,
-                        host.lastSeen(),
-                        host.diagnostics()),
-                settings.directories(),
-                peers(node.all().getConfig("bootstrap"), cloud),
-                settings.retention());
-    }
+  private static CloudAuthority.Parameters parts(
+      NodeSettings node, AuthoritySettings settings, NodeAuthority.AuthorityDependencies host)
+      throws IOException {
+    var own = host.identity().grant();
+    var cloud = new CloudNodeLookup(host.view());
+    var names = cloud.names();
+    names.add(own.name());
+    return new CloudAuthority.Parameters(
+        host.identity().subject().cluster(),
+        own.name(),
+        names,
+        settings.key(),
+        settings.journal(),
+        new CloudAuthority.ApiParameters(
+            own.fabricAddress(),
+            node.apiPort(),
+            TlsStores.in(node.enrollment()),
+            cloud::isCloudNode,
+            host.lastSeen(),
+            host.diagnostics()),
+        settings.directories(),
+        peers(node.all().getConfig("bootstrap"), cloud),
+        settings.retention());
+  }
 
-    private static CloudNodeDiscoverySources peers(Config settings, CloudNodeLookup cloud) {
-        var serviceAccount = Path.of(settings.getString("service-account"));
-        try {
-            return new CloudNodeDiscoverySources(
-                    cloud::hostAddresses,
-                    settings.getStringList("contact-points").stream()
-                            .map(IpAddress::parse)
-                            .toList(),
-                    serviceAccount,
-                    Files.isDirectory(serviceAccount) ? settings.getString("pod-selector") : "");
-        } catch (IllegalArgumentException invalid) {
-            throw new IllegalArgumentException(
-                    "selvedge.node.bootstrap.contact-points must be a list of"
-                            + " fabric addresses: "
-                            + invalid.getMessage(),
-                    invalid);
-        }
+  private static CloudNodeDiscoverySources peers(Config settings, CloudNodeLookup cloud) {
+    var serviceAccount = Path.of(settings.getString("service-account"));
+    try {
+      return new CloudNodeDiscoverySources(
+          cloud::hostAddresses,
+          settings.getStringList("contact-points").stream().map(IpAddress::parse).toList(),
+          serviceAccount,
+          Files.isDirectory(serviceAccount) ? settings.getString("pod-selector") : "");
+    } catch (IllegalArgumentException invalid) {
+      throw new IllegalArgumentException(
+          "selvedge.node.bootstrap.contact-points must be a list of"
+              + " fabric addresses: "
+              + invalid.getMessage(),
+          invalid);
     }
+  }
 
-    /**
-     * Checks that the fabric trusts the authority key in the given file. Records signed with any
-     * other key would appear to be published, but every node would ignore them.
-     */
-    private static void requireTrustedKey(Path file, View view) throws IOException {
-        if (Files.exists(file)) {
-            var key = RecordSigningKeyFile.read(file).key();
-            if (!view.isAuthority(key) || view.isRevoked(key)) {
-                throw new IOException(
-                        ("%s contains the key %.8s, which the nodes do not trust as"
-                                        + " an authority key, at least not yet: replace it with the"
-                                        + " authority key from the cloud node that publishes the"
-                                        + " records")
-                                .formatted(file, key));
-            }
-        }
+  /**
+   * Checks that the fabric trusts the authority key in the given file. Records signed with any
+   * other key would appear to be published, but every node would ignore them.
+   */
+  private static void requireTrustedKey(Path file, View view) throws IOException {
+    if (Files.exists(file)) {
+      var key = RecordSigningKeyFile.read(file).key();
+      if (!view.isAuthority(key) || view.isRevoked(key)) {
+        throw new IOException(
+            ("%s contains the key %.8s, which the nodes do not trust as"
+                    + " an authority key, at least not yet: replace it with the"
+                    + " authority key from the cloud node that publishes the"
+                    + " records")
+                .formatted(file, key));
+      }
     }
+  }
 }

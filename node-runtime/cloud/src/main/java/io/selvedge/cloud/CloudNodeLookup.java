@@ -21,32 +21,32 @@ import java.util.stream.Stream;
  * currently trusts. Thread-safe.
  */
 record CloudNodeLookup(Supplier<View> currentView) {
-    SortedSet<String> names() {
-        return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));
-    }
+  SortedSet<String> names() {
+    return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));
+  }
 
-    /**
-     * Returns whether the certificate's key belongs to a current cloud node. Checking the
-     * certificate alone is not enough, because it remains valid after its node has been removed.
-     */
-    boolean isCloudNode(X509Certificate certificate) {
-        var key = IkeKeys.ikeKey(certificate.getPublicKey());
-        return all().anyMatch(grant -> grant.ikeKey().equals(key));
-    }
+  /**
+   * Returns whether the certificate's key belongs to a current cloud node. Checking the certificate
+   * alone is not enough, because it remains valid after its node has been removed.
+   */
+  boolean isCloudNode(X509Certificate certificate) {
+    var key = IkeKeys.ikeKey(certificate.getPublicKey());
+    return all().anyMatch(grant -> grant.ikeKey().equals(key));
+  }
 
-    /** Returns the host addresses of each cloud node, by fabric address. */
-    Map<IpAddress, List<IpAddress>> hostAddresses() {
-        return all().collect(Collectors.toMap(NodeGrant::fabricAddress, this::addresses));
-    }
+  /** Returns the host addresses of each cloud node, by fabric address. */
+  Map<IpAddress, List<IpAddress>> hostAddresses() {
+    return all().collect(Collectors.toMap(NodeGrant::fabricAddress, this::addresses));
+  }
 
-    private List<IpAddress> addresses(NodeGrant grant) {
-        var view = currentView.get();
-        var node = view.nodeAt(grant.fabricAddress());
-        var endpoint = node == null ? null : view.endpoint(node);
-        return endpoint == null ? grant.publicAddresses() : endpoint.payload().addresses();
-    }
+  private List<IpAddress> addresses(NodeGrant grant) {
+    var view = currentView.get();
+    var node = view.nodeAt(grant.fabricAddress());
+    var endpoint = node == null ? null : view.endpoint(node);
+    return endpoint == null ? grant.publicAddresses() : endpoint.payload().addresses();
+  }
 
-    private Stream<NodeGrant> all() {
-        return currentView.get().nodeGrants().filter(grant -> grant.roles().contains(Role.CLOUD));
-    }
+  private Stream<NodeGrant> all() {
+    return currentView.get().nodeGrants().filter(grant -> grant.roles().contains(Role.CLOUD));
+  }
 }

@@ -33,113 +33,112 @@ import org.jspecify.annotations.Nullable;
  * @param tokens the settings for joining with a token; null if automatic joining is disabled
  */
 record CloudNodeOperatorAdapter(
-        CloudAuthority authority,
-        NodeAuthority.AuthorityDependencies host,
-        @Nullable ServiceAccountJoinSettings tokens)
-        implements Operator.OperatorHostNode {
+    CloudAuthority authority,
+    NodeAuthority.AuthorityDependencies host,
+    @Nullable ServiceAccountJoinSettings tokens)
+    implements Operator.OperatorHostNode {
 
-    private static final String FAULT_KEY = "operator";
+  private static final String FAULT_KEY = "operator";
 
-    @Override
-    public boolean isLeader() {
-        return authority.isStatusWriter();
+  @Override
+  public boolean isLeader() {
+    return authority.isStatusWriter();
+  }
+
+  @Override
+  public @Nullable Intent intent() {
+    return authority.intent();
+  }
+
+  @Override
+  public Map<String, NodeGrant> grants() {
+    var grants = new HashMap<String, NodeGrant>();
+    host.view()
+        .get()
+        .grants()
+        .values()
+        .forEach(grant -> grants.put(grant.payload().name(), grant.payload()));
+    return grants;
+  }
+
+  @Override
+  public Map<String, SortedSet<Cidr>> admittedCidrs() {
+    var cidrs = new HashMap<String, SortedSet<Cidr>>();
+    host.view()
+        .get()
+        .clusterSet()
+        .clusters()
+        .forEach((name, cluster) -> cidrs.put(name, cluster.admission().podCidrs()));
+    return cidrs;
+  }
+
+  @Override
+  public JoinConfig joinConfig(List<String> edges) throws IOException {
+    var own = host.identity();
+    var audience = ServiceAccountJoinSettings.audience(own.subject().cluster());
+    var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
+    if (tokens == null || hosts.isEmpty()) {
+      return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
     }
+    int port = tokens.port();
+    var issuer =
+        new InvitationIssuer(
+            TokenJoinServer.enrollment(tokens, host),
+            hosts.stream().map(each -> each + ":" + port).toList(),
+            own.grant().ikeKey());
+    var invitations = new TreeMap<String, String>();
+    issuer
+        .ensureInvited(edges, Instant.now())
+        .forEach(each -> invitations.put(each.node(), each.token()));
+    return new JoinConfig(
+        own.root().hex(),
+        issuer.endpoint().text(),
+        audience,
+        invitations,
+        tokens.authority().id(),
+        tokens.authority().deniedNodes(),
+        privateEndpoint(issuer, tokens));
+  }
 
-    @Override
-    public @Nullable Intent intent() {
-        return authority.intent();
+  private static JoinConfig.@Nullable PrivateEndpoint privateEndpoint(
+      InvitationIssuer issuer, ServiceAccountJoinSettings tokens) throws IOException {
+    var address = tokens.privateAddress();
+    if (address == null) {
+      return null;
     }
+    var direct =
+        new InvitationIssuer(
+            issuer.enrollment(),
+            List.of(InvitationIssuer.host(address) + ":" + tokens.port()),
+            issuer.serverKey());
+    return new JoinConfig.PrivateEndpoint(address.toString(), direct.endpoint().text());
+  }
 
-    @Override
-    public Map<String, NodeGrant> grants() {
-        var grants = new HashMap<String, NodeGrant>();
-        host.view()
-                .get()
-                .grants()
-                .values()
-                .forEach(grant -> grants.put(grant.payload().name(), grant.payload()));
-        return grants;
+  @Override
+  public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
+      throws IOException {
+    if (tokens != null) {
+      new ReinstalledNodeReadmission(tokens.authority())
+          .update(fabricUid, host.lastSeen().get(), running, withoutKeys, Instant.now());
     }
+  }
 
-    @Override
-    public Map<String, SortedSet<Cidr>> admittedCidrs() {
-        var cidrs = new HashMap<String, SortedSet<Cidr>>();
-        host.view()
-                .get()
-                .clusterSet()
-                .clusters()
-                .forEach((name, cluster) -> cidrs.put(name, cluster.admission().podCidrs()));
-        return cidrs;
-    }
+  @Override
+  public Map<String, NodeCheckResult> pollNodes(List<String> first) {
+    return host.diagnostics()
+        .apply(new DiagnosticsRequest.Checks(null, null, String.join(",", first)))
+        .replyIfOk(FabricHealth.class)
+        .map(FabricHealth::nodesByName)
+        .orElseGet(TreeMap::new);
+  }
 
-    @Override
-    public JoinConfig joinConfig(List<String> edges) throws IOException {
-        var own = host.identity();
-        var audience = ServiceAccountJoinSettings.audience(own.subject().cluster());
-        var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
-        if (tokens == null || hosts.isEmpty()) {
-            return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
-        }
-        int port = tokens.port();
-        var issuer =
-                new InvitationIssuer(
-                        TokenJoinServer.enrollment(tokens, host),
-                        hosts.stream().map(each -> each + ":" + port).toList(),
-                        own.grant().ikeKey());
-        var invitations = new TreeMap<String, String>();
-        issuer.ensureInvited(edges, Instant.now())
-                .forEach(each -> invitations.put(each.node(), each.token()));
-        return new JoinConfig(
-                own.root().hex(),
-                issuer.endpoint().text(),
-                audience,
-                invitations,
-                tokens.authority().id(),
-                tokens.authority().deniedNodes(),
-                privateEndpoint(issuer, tokens));
+  @Override
+  public void reportError(@Nullable String error) {
+    if (error == null) {
+      host.problems().clear(FAULT_KEY);
+    } else {
+      host.problems()
+          .set(FAULT_KEY, Problem.error("failed to reconcile pods and IPPools: " + error));
     }
-
-    private static JoinConfig.@Nullable PrivateEndpoint privateEndpoint(
-            InvitationIssuer issuer, ServiceAccountJoinSettings tokens) throws IOException {
-        var address = tokens.privateAddress();
-        if (address == null) {
-            return null;
-        }
-        var direct =
-                new InvitationIssuer(
-                        issuer.enrollment(),
-                        List.of(InvitationIssuer.host(address) + ":" + tokens.port()),
-                        issuer.serverKey());
-        return new JoinConfig.PrivateEndpoint(address.toString(), direct.endpoint().text());
-    }
-
-    @Override
-    public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
-            throws IOException {
-        if (tokens != null) {
-            new ReinstalledNodeReadmission(tokens.authority())
-                    .update(fabricUid, host.lastSeen().get(), running, withoutKeys, Instant.now());
-        }
-    }
-
-    @Override
-    public Map<String, NodeCheckResult> pollNodes(List<String> first) {
-        return host.diagnostics()
-                .apply(new DiagnosticsRequest.Checks(null, null, String.join(",", first)))
-                .replyIfOk(FabricHealth.class)
-                .map(FabricHealth::nodesByName)
-                .orElseGet(TreeMap::new);
-    }
-
-    @Override
-    public void reportError(@Nullable String error) {
-        if (error == null) {
-            host.problems().clear(FAULT_KEY);
-        } else {
-            host.problems()
-                    .set(
-                            FAULT_KEY,
-                            Problem.error("failed to reconcile pods and IPPools: " + error));
-        }
-    }
+  }
 }

@@ -20,38 +20,38 @@ import org.jspecify.annotations.Nullable;
  *     otherwise
  */
 record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveProblems problems)
-        implements Runnable {
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
-    private static final long MIN_FREE_BYTES = 16 << 20;
+    implements Runnable {
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
+  private static final long MIN_FREE_BYTES = 16 << 20;
 
-    @Override
-    public void run() {
-        try {
-            while (true) {
-                Thread.sleep(CHECK_INTERVAL);
-                check();
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+  @Override
+  public void run() {
+    try {
+      while (true) {
+        Thread.sleep(CHECK_INTERVAL);
+        check();
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
+  }
 
-    void check() {
-        var directory = closedDirectory.get();
-        if (directory == null) {
-            return;
-        }
-        if (directory.toFile().getUsableSpace() >= MIN_FREE_BYTES) {
-            throw new IllegalStateException(
-                    ("the journal in %s was closed after a failed write, and the"
-                                    + " node must restart to reopen it")
-                            .formatted(directory));
-        }
-        problems.set(
-                "journal",
-                Problem.error(
-                        "the authority cannot apply changes because the disk of %s is full"
-                                .formatted(directory),
-                        "free some space, and the node restarts automatically"));
+  void check() {
+    var directory = closedDirectory.get();
+    if (directory == null) {
+      return;
     }
+    if (directory.toFile().getUsableSpace() >= MIN_FREE_BYTES) {
+      throw new IllegalStateException(
+          ("the journal in %s was closed after a failed write, and the"
+                  + " node must restart to reopen it")
+              .formatted(directory));
+    }
+    problems.set(
+        "journal",
+        Problem.error(
+            "the authority cannot apply changes because the disk of %s is full"
+                .formatted(directory),
+            "free some space, and the node restarts automatically"));
+  }
 }

@@ -32,165 +32,158 @@ import org.slf4j.LoggerFactory;
  * reaches at least half of the edges, and does not use the wall clock. Not thread-safe.
  */
 final class OfflineEdgeRevoker {
-    static final String CODE = "revoke-after-offline";
-    private static final Logger LOG = LoggerFactory.getLogger(OfflineEdgeRevoker.class);
-    private static final Duration INTERVAL = Duration.ofMinutes(1);
+  static final String CODE = "revoke-after-offline";
+  private static final Logger LOG = LoggerFactory.getLogger(OfflineEdgeRevoker.class);
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-    /** A longer time between two rounds means that the authority did not work. */
-    private static final Duration MAX_GAP = Duration.ofMinutes(5);
+  /** A longer time between two rounds means that the authority did not work. */
+  private static final Duration MAX_GAP = Duration.ofMinutes(5);
 
-    /** The time that edges get to reconnect after the cloud was unavailable. */
-    private static final Duration GRACE = Duration.ofMinutes(15);
+  /** The time that edges get to reconnect after the cloud was unavailable. */
+  private static final Duration GRACE = Duration.ofMinutes(15);
 
-    /** The number of edges that a warning lists, and that one round revokes. */
-    private static final int MAX_EDGES = 5;
+  /** The number of edges that a warning lists, and that one round revokes. */
+  private static final int MAX_EDGES = 5;
 
-    private static final String LIMIT = "limit";
+  private static final String LIMIT = "limit";
 
-    private final NodeEnrollment enrollment;
-    private final ActiveProblems problems;
-    private final LongSupplier nanoTime;
-    private final Path file;
-    private long lastNanos;
-    private Duration available = Duration.ZERO;
+  private final NodeEnrollment enrollment;
+  private final ActiveProblems problems;
+  private final LongSupplier nanoTime;
+  private final Path file;
+  private long lastNanos;
+  private Duration available = Duration.ZERO;
 
-    OfflineEdgeRevoker(NodeEnrollment enrollment, ActiveProblems problems, LongSupplier nanoTime) {
-        this.enrollment = enrollment;
-        this.problems = problems;
-        this.nanoTime = nanoTime;
-        this.file = enrollment.authority().path().resolve("offline-seconds");
-        this.lastNanos = nanoTime.getAsLong();
+  OfflineEdgeRevoker(NodeEnrollment enrollment, ActiveProblems problems, LongSupplier nanoTime) {
+    this.enrollment = enrollment;
+    this.problems = problems;
+    this.nanoTime = nanoTime;
+    this.file = enrollment.authority().path().resolve("offline-seconds");
+    this.lastNanos = nanoTime.getAsLong();
+  }
+
+  private record Outage(NodeGrant edge, long secondsLeft) {}
+
+  /**
+   * Runs a round if one is due.
+   *
+   * @param limit zero disables revocation, and discards the counted times
+   */
+  void update(Duration limit, View view, OfflineEdges offline, Set<String> reached) {
+    var elapsed = Duration.ofNanos(nanoTime.getAsLong() - lastNanos);
+    if (elapsed.compareTo(INTERVAL) < 0) {
+      return;
     }
-
-    private record Outage(NodeGrant edge, long secondsLeft) {}
-
-    /**
-     * Runs a round if one is due.
-     *
-     * @param limit zero disables revocation, and discards the counted times
-     */
-    void update(Duration limit, View view, OfflineEdges offline, Set<String> reached) {
-        var elapsed = Duration.ofNanos(nanoTime.getAsLong() - lastNanos);
-        if (elapsed.compareTo(INTERVAL) < 0) {
-            return;
-        }
-        lastNanos += elapsed.toNanos();
-        int online = 0;
-        var edges = new HashMap<String, NodeGrant>();
-        for (var trusted : view.grants().values()) {
-            var grant = trusted.payload();
-            var since = offline.since().get(grant.name());
-            if (grant.isEdge() && reached.contains(grant.name())) {
-                online++;
-            } else if (grant.isEdge()
-                    && since != null
-                    && limit.isPositive()
-                    && !offline.expected().contains(grant.name())) {
-                // New keys or a new outage start a new count.
-                edges.put(grant.recordKey().hex() + "@" + since.toEpochMilli(), grant);
-            }
-        }
-        boolean paused = online < edges.size();
-        var counted = paused || elapsed.compareTo(MAX_GAP) > 0 ? Duration.ZERO : elapsed;
-        available = counted.isZero() ? counted : available.plus(counted);
-        try {
-            var outages = count(edges, limit.toSeconds(), counted.toSeconds());
-            var soon =
-                    outages.stream()
-                            .filter(each -> each.secondsLeft() <= limit.toSeconds() / 2)
-                            .toList();
-            problems.set(
-                    CODE,
-                    paused
-                            ? Problem.warning(
-                                    "offline edges are not revoked while the cloud reaches fewer than half of the edges",
-                                    "check the connectors, or label the edges that are expected to be offline")
-                            : warning(soon));
-            if (available.compareTo(GRACE) >= 0) {
-                revoke(soon, limit);
-            }
-        } catch (IOException failed) {
-            problems.set(
-                    CODE,
-                    Problem.warning("failed to revoke offline edges: " + failed.getMessage()));
-        }
+    lastNanos += elapsed.toNanos();
+    int online = 0;
+    var edges = new HashMap<String, NodeGrant>();
+    for (var trusted : view.grants().values()) {
+      var grant = trusted.payload();
+      var since = offline.since().get(grant.name());
+      if (grant.isEdge() && reached.contains(grant.name())) {
+        online++;
+      } else if (grant.isEdge()
+          && since != null
+          && limit.isPositive()
+          && !offline.expected().contains(grant.name())) {
+        // New keys or a new outage start a new count.
+        edges.put(grant.recordKey().hex() + "@" + since.toEpochMilli(), grant);
+      }
     }
-
-    /** Adds time to the stored counts, and returns the outages with the least time left first. */
-    private List<Outage> count(Map<String, NodeGrant> edges, long limit, long seconds)
-            throws IOException {
-        if (edges.isEmpty()) {
-            Files.deleteIfExists(file);
-            return List.of();
-        }
-        var before = read();
-        // After a change of the limit, every edge gets the full warning period.
-        long most = before.getOrDefault(LIMIT, limit) == limit ? limit : limit / 2;
-        var text = new StringBuilder(LIMIT + " " + limit + "\n");
-        var outages = new ArrayList<Outage>();
-        edges.forEach((id, edge) -> {
-            long total = before.containsKey(id) ? Math.min(before.get(id) + seconds, most) : 0;
-            text.append(id).append(' ').append(total).append('\n');
-            outages.add(new Outage(edge, limit - total));
-        });
-        AtomicFile.write(file, text.toString());
-        outages.sort(
-                Comparator.comparingLong(Outage::secondsLeft)
-                        .thenComparing(each -> each.edge().name()));
-        return outages;
+    boolean paused = online < edges.size();
+    var counted = paused || elapsed.compareTo(MAX_GAP) > 0 ? Duration.ZERO : elapsed;
+    available = counted.isZero() ? counted : available.plus(counted);
+    try {
+      var outages = count(edges, limit.toSeconds(), counted.toSeconds());
+      var soon =
+          outages.stream().filter(each -> each.secondsLeft() <= limit.toSeconds() / 2).toList();
+      problems.set(
+          CODE,
+          paused
+              ? Problem.warning(
+                  "offline edges are not revoked while the cloud reaches fewer than half of the"
+                      + " edges",
+                  "check the connectors, or label the edges that are expected to be offline")
+              : warning(soon));
+      if (available.compareTo(GRACE) >= 0) {
+        revoke(soon, limit);
+      }
+    } catch (IOException failed) {
+      problems.set(CODE, Problem.warning("failed to revoke offline edges: " + failed.getMessage()));
     }
+  }
 
-    private Map<String, Long> read() throws IOException {
-        var counts = new HashMap<String, Long>();
-        for (var line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
-            if (!line.matches("\\S+ \\d{1,10}")) {
-                throw new IOException(file + " is corrupt; delete it to restart the counts");
-            }
-            var fields = line.split(" ", 2);
-            counts.put(fields[0], Long.valueOf(fields[1]));
-        }
-        return counts;
+  /** Adds time to the stored counts, and returns the outages with the least time left first. */
+  private List<Outage> count(Map<String, NodeGrant> edges, long limit, long seconds)
+      throws IOException {
+    if (edges.isEmpty()) {
+      Files.deleteIfExists(file);
+      return List.of();
     }
+    var before = read();
+    // After a change of the limit, every edge gets the full warning period.
+    long most = before.getOrDefault(LIMIT, limit) == limit ? limit : limit / 2;
+    var text = new StringBuilder(LIMIT + " " + limit + "\n");
+    var outages = new ArrayList<Outage>();
+    edges.forEach((id, edge) -> {
+      long total = before.containsKey(id) ? Math.min(before.get(id) + seconds, most) : 0;
+      text.append(id).append(' ').append(total).append('\n');
+      outages.add(new Outage(edge, limit - total));
+    });
+    AtomicFile.write(file, text.toString());
+    outages.sort(
+        Comparator.comparingLong(Outage::secondsLeft).thenComparing(each -> each.edge().name()));
+    return outages;
+  }
 
-    private static @Nullable Problem warning(List<Outage> soon) {
-        var names =
-                soon.stream()
-                        .limit(MAX_EDGES)
-                        .map(each ->
-                                "%s in %d h"
-                                        .formatted(
-                                                each.edge().name(),
-                                                Math.ceilDiv(each.secondsLeft(), 3600)))
-                        .collect(Collectors.joining(", "));
-        return soon.isEmpty()
-                ? null
-                : Problem.warning(
-                        "offline edges will be revoked: "
-                                + names
-                                + (soon.size() > MAX_EDGES
-                                        ? " and %d more".formatted(soon.size() - MAX_EDGES)
-                                        : ""),
-                        "reconnect them, or give them the label selvedge.io/expected-offline=true");
+  private Map<String, Long> read() throws IOException {
+    var counts = new HashMap<String, Long>();
+    for (var line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+      if (!line.matches("\\S+ \\d{1,10}")) {
+        throw new IOException(file + " is corrupt; delete it to restart the counts");
+      }
+      var fields = line.split(" ", 2);
+      counts.put(fields[0], Long.valueOf(fields[1]));
     }
+    return counts;
+  }
 
-    private void revoke(List<Outage> outages, Duration limit) throws IOException {
-        var registrations = new RegistrationStore(enrollment.authority().registrations());
-        int revoked = 0;
-        for (var outage : outages) {
-            if (outage.secondsLeft() > 0 || revoked == MAX_EDGES) {
-                return;
-            }
-            var name = outage.edge().name();
-            var keys = registrations.of(name).validKeys();
-            // A replacement host may have registered keys that have no grant yet.
-            if (keys != null && keys.recordKey().equals(outage.edge().recordKey())) {
-                LOG.warn(
-                        "revoking node {}, which was offline for {} h (spec.revokeAfterOffline)",
-                        name,
-                        limit.toHours());
-                var _ = enrollment.revoke(name);
-                revoked++;
-            }
-        }
+  private static @Nullable Problem warning(List<Outage> soon) {
+    var names =
+        soon.stream()
+            .limit(MAX_EDGES)
+            .map(each ->
+                "%s in %d h".formatted(each.edge().name(), Math.ceilDiv(each.secondsLeft(), 3600)))
+            .collect(Collectors.joining(", "));
+    return soon.isEmpty()
+        ? null
+        : Problem.warning(
+            "offline edges will be revoked: "
+                + names
+                + (soon.size() > MAX_EDGES
+                    ? " and %d more".formatted(soon.size() - MAX_EDGES)
+                    : ""),
+            "reconnect them, or give them the label selvedge.io/expected-offline=true");
+  }
+
+  private void revoke(List<Outage> outages, Duration limit) throws IOException {
+    var registrations = new RegistrationStore(enrollment.authority().registrations());
+    int revoked = 0;
+    for (var outage : outages) {
+      if (outage.secondsLeft() > 0 || revoked == MAX_EDGES) {
+        return;
+      }
+      var name = outage.edge().name();
+      var keys = registrations.of(name).validKeys();
+      // A replacement host may have registered keys that have no grant yet.
+      if (keys != null && keys.recordKey().equals(outage.edge().recordKey())) {
+        LOG.warn(
+            "revoking node {}, which was offline for {} h (spec.revokeAfterOffline)",
+            name,
+            limit.toHours());
+        var _ = enrollment.revoke(name);
+        revoked++;
+      }
     }
+  }
 }

@@ -14,35 +14,32 @@ import org.slf4j.LoggerFactory;
 
 /** Adopts the prepared revocations that arrive by gossip. Runs until interrupted. */
 record RevocationAdoptionLoop(NodeEnrollment enrollment, Supplier<View> view) implements Runnable {
-    private static final Logger LOG = LoggerFactory.getLogger(RevocationAdoptionLoop.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+  private static final Logger LOG = LoggerFactory.getLogger(RevocationAdoptionLoop.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
-    @Override
-    public void run() {
-        List<?> checked = List.of();
+  @Override
+  public void run() {
+    List<?> checked = List.of();
+    try {
+      while (true) {
         try {
-            while (true) {
-                try {
-                    var current = view.get();
-                    var records = current.stored(new Scope.Fabric());
-                    if (!records.equals(checked)) {
-                        enrollment
-                                .adoptRevocations(current)
-                                .forEach(node ->
-                                        LOG.info("adopted the prepared revocation of {}", node));
-                    }
-                    checked = records;
-                    Thread.sleep(INTERVAL);
-                } catch (IOException | RuntimeException failed) {
-                    LOG.warn(
-                            "failed to adopt a prepared revocation, and will retry: {}",
-                            failed.toString());
-                    Thread.sleep(RETRY_DELAY);
-                }
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+          var current = view.get();
+          var records = current.stored(new Scope.Fabric());
+          if (!records.equals(checked)) {
+            enrollment
+                .adoptRevocations(current)
+                .forEach(node -> LOG.info("adopted the prepared revocation of {}", node));
+          }
+          checked = records;
+          Thread.sleep(INTERVAL);
+        } catch (IOException | RuntimeException failed) {
+          LOG.warn("failed to adopt a prepared revocation, and will retry: {}", failed.toString());
+          Thread.sleep(RETRY_DELAY);
         }
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
+  }
 }

@@ -33,84 +33,74 @@ import org.jspecify.annotations.Nullable;
  * @param settings null if hosts cannot join with Kubernetes tokens
  */
 record TokenJoinServer(
-        @Nullable ServiceAccountJoinSettings settings,
-        NodeEnrollment enrollment,
-        NodeSettings node,
-        NodeAuthority.AuthorityDependencies host,
-        Supplier<@Nullable Intent> intent)
-        implements Runnable {
-    private static final String FAULT_KEY = "tokens";
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    @Nullable ServiceAccountJoinSettings settings,
+    NodeEnrollment enrollment,
+    NodeSettings node,
+    NodeAuthority.AuthorityDependencies host,
+    Supplier<@Nullable Intent> intent)
+    implements Runnable {
+  private static final String FAULT_KEY = "tokens";
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    @Override
-    public void run() {
-        try (var reviews =
-                settings == null
-                        ? null
-                        : new TokenReviews(settings, host.identity().subject().cluster())) {
-            var invitations = new PendingInvitationCache(enrollment.authority().invitations());
-            while (true) {
-                serve(
-                        invitations,
-                        reviews == null
-                                ? ServiceAccountJoinValidator.NONE
-                                : new ServiceAccountJoinValidator(reviews, reviews, intent));
-                Thread.sleep(POLL_INTERVAL);
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+  @Override
+  public void run() {
+    try (var reviews =
+        settings == null ? null : new TokenReviews(settings, host.identity().subject().cluster())) {
+      var invitations = new PendingInvitationCache(enrollment.authority().invitations());
+      while (true) {
+        serve(
+            invitations,
+            reviews == null
+                ? ServiceAccountJoinValidator.NONE
+                : new ServiceAccountJoinValidator(reviews, reviews, intent));
+        Thread.sleep(POLL_INTERVAL);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
+  }
 
-    /** Serves join requests for as long as the port is needed. */
-    private void serve(PendingInvitationCache invitations, ServiceAccountJoinValidator admission)
-            throws InterruptedException {
-        try (var listener = isNeeded(invitations) ? listen(admission) : null) {
-            host.problems().clear(FAULT_KEY);
-            while (listener != null && isNeeded(invitations)) {
-                Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);
-            }
-        } catch (IOException failed) {
-            host.problems()
-                    .set(
-                            FAULT_KEY,
-                            Problem.error(
-                                    "nodes and clusters cannot join: " + failed.getMessage()));
-        }
+  /** Serves join requests for as long as the port is needed. */
+  private void serve(PendingInvitationCache invitations, ServiceAccountJoinValidator admission)
+      throws InterruptedException {
+    try (var listener = isNeeded(invitations) ? listen(admission) : null) {
+      host.problems().clear(FAULT_KEY);
+      while (listener != null && isNeeded(invitations)) {
+        Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);
+      }
+    } catch (IOException failed) {
+      host.problems()
+          .set(FAULT_KEY, Problem.error("nodes and clusters cannot join: " + failed.getMessage()));
     }
+  }
 
-    private boolean isNeeded(PendingInvitationCache invitations) throws IOException {
-        return settings != null
-                || invitations.isAnyPending(Instant.now())
-                || new ClusterSetTokenManager(enrollment.authority()).isAnyPending(Instant.now());
-    }
+  private boolean isNeeded(PendingInvitationCache invitations) throws IOException {
+    return settings != null
+        || invitations.isAnyPending(Instant.now())
+        || new ClusterSetTokenManager(enrollment.authority()).isAnyPending(Instant.now());
+  }
 
-    private @Nullable JoinListener listen(ServiceAccountJoinValidator admission)
-            throws IOException {
-        return JoinListener.open(
-                new InetSocketAddress(port(node)),
-                TlsContexts.of(TlsStores.in(node.enrollment())),
-                enrollment,
-                admission,
-                InstantSource.system());
-    }
+  private @Nullable JoinListener listen(ServiceAccountJoinValidator admission) throws IOException {
+    return JoinListener.open(
+        new InetSocketAddress(port(node)),
+        TlsContexts.of(TlsStores.in(node.enrollment())),
+        enrollment,
+        admission,
+        InstantSource.system());
+  }
 
-    static int port(NodeSettings node) {
-        return NodeSettings.port(node.all(), "authority.tokens.port");
-    }
+  static int port(NodeSettings node) {
+    return NodeSettings.port(node.all(), "authority.tokens.port");
+  }
 
-    static NodeEnrollment enrollment(
-            ServiceAccountJoinSettings settings, NodeAuthority.AuthorityDependencies host) {
-        return enrollment(settings.authority(), settings.authority().path(), host);
-    }
+  static NodeEnrollment enrollment(
+      ServiceAccountJoinSettings settings, NodeAuthority.AuthorityDependencies host) {
+    return enrollment(settings.authority(), settings.authority().path(), host);
+  }
 
-    static NodeEnrollment enrollment(
-            AuthorityDirectory authority,
-            Path manifests,
-            NodeAuthority.AuthorityDependencies host) {
-        return new NodeEnrollment(
-                authority,
-                manifests,
-                new InProcessGrantAwaiter(host.records(), host.identity().root()));
-    }
+  static NodeEnrollment enrollment(
+      AuthorityDirectory authority, Path manifests, NodeAuthority.AuthorityDependencies host) {
+    return new NodeEnrollment(
+        authority, manifests, new InProcessGrantAwaiter(host.records(), host.identity().root()));
+  }
 }

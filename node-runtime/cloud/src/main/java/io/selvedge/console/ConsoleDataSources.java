@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * @param intent supplies the desired state, or null if this node has not read the manifests
  */
 public record ConsoleDataSources(
-        String cluster,
-        String node,
-        AuditStatusReader audit,
-        Supplier<InMemoryAuthorityStatus> live,
-        Function<String, ApiResponse> api,
-        Function<DiagnosticsRequest, ApiResponse> diagnostics,
-        Supplier<List<FabricStatus.Node>> grantedNodes,
-        Supplier<@Nullable Intent> intent,
-        InstantSource clock) {}
+    String cluster,
+    String node,
+    AuditStatusReader audit,
+    Supplier<InMemoryAuthorityStatus> live,
+    Function<String, ApiResponse> api,
+    Function<DiagnosticsRequest, ApiResponse> diagnostics,
+    Supplier<List<FabricStatus.Node>> grantedNodes,
+    Supplier<@Nullable Intent> intent,
+    InstantSource clock) {}

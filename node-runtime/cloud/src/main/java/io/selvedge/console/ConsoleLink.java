@@ -13,8 +13,8 @@ import java.time.Instant;
  * @param url the link on the host of the browser; only the command sets it
  */
 public record ConsoleLink(
-        String node, int port, String path, long validSeconds, Instant expires, String url) {
-    public ConsoleLink withUrl(String other) {
-        return new ConsoleLink(node, port, path, validSeconds, expires, other);
-    }
+    String node, int port, String path, long validSeconds, Instant expires, String url) {
+  public ConsoleLink withUrl(String other) {
+    return new ConsoleLink(node, port, path, validSeconds, expires, other);
+  }
 }

@@ -14,23 +14,23 @@ import org.jspecify.annotations.Nullable;
  * @param peer the other node, if the problem concerns a tunnel
  */
 record ConsoleProblem(
-        String id,
-        Severity severity,
-        String kind,
-        String title,
-        String detail,
-        String remedy,
-        @Nullable String command,
-        @Nullable Instant since,
-        Instant observed,
-        @Nullable String node,
-        @Nullable String peer,
-        @Nullable String site) {
+    String id,
+    Severity severity,
+    String kind,
+    String title,
+    String detail,
+    String remedy,
+    @Nullable String command,
+    @Nullable Instant since,
+    Instant observed,
+    @Nullable String node,
+    @Nullable String peer,
+    @Nullable String site) {
 
-    /** The severity of a problem, from worst to mildest. */
-    enum Severity {
-        CRITICAL,
-        ERROR,
-        WARNING
-    }
+  /** The severity of a problem, from worst to mildest. */
+  enum Severity {
+    CRITICAL,
+    ERROR,
+    WARNING
+  }
 }

@@ -22,65 +22,65 @@ import java.util.function.Supplier;
  * every loopback port of the host. This pod has its own network, in which only the console listens.
  */
 public final class ConsoleRelay {
-    /** The name of the pod, which the Helm chart creates. */
-    public static final String POD = "console-0";
+  /** The name of the pod, which the Helm chart creates. */
+  public static final String POD = "console-0";
 
-    /** The port of the pod that answers any line with a one-time link. */
-    public static final int LINK_PORT = 7781;
+  /** The port of the pod that answers any line with a one-time link. */
+  public static final int LINK_PORT = 7781;
 
-    static final String LINK_SOCKET = "link.sock";
-    static final String HTTP_SOCKET = "http.sock";
+  static final String LINK_SOCKET = "link.sock";
+  static final String HTTP_SOCKET = "http.sock";
 
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    private ConsoleRelay() {}
+  private ConsoleRelay() {}
 
-    /** Runs the pod's side. The argument is the directory of the sockets. */
-    public static void main(String[] arguments) throws IOException {
-        forward(ConsoleServer.DEFAULT_PORT, Path.of(arguments[0], HTTP_SOCKET));
-        forward(LINK_PORT, Path.of(arguments[0], LINK_SOCKET));
+  /** Runs the pod's side. The argument is the directory of the sockets. */
+  public static void main(String[] arguments) throws IOException {
+    forward(ConsoleServer.DEFAULT_PORT, Path.of(arguments[0], HTTP_SOCKET));
+    forward(LINK_PORT, Path.of(arguments[0], LINK_SOCKET));
+  }
+
+  static ServerSocketChannel forward(int port, Path socket) throws IOException {
+    return relay(
+        ServerSocketChannel.open()
+            .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)),
+        () -> UnixDomainSocketAddress.of(socket));
+  }
+
+  /** Forwards each client to a server, until the returned listener is closed. */
+  static ServerSocketChannel relay(ServerSocketChannel listener, Supplier<SocketAddress> server) {
+    Thread.ofPlatform()
+        .name("console-relay")
+        .start(() -> {
+          while (listener.isOpen()) {
+            try {
+              var client = listener.accept();
+              Thread.startVirtualThread(() -> serve(client, server));
+            } catch (IOException failed) {
+              LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            }
+          }
+        });
+    return listener;
+  }
+
+  private static void serve(SocketChannel client, Supplier<SocketAddress> address) {
+    try (client;
+        var server = SocketChannel.open(address.get())) {
+      Thread.startVirtualThread(() -> copy(client, server));
+      copy(server, client);
+    } catch (IOException _) {
+      // The client sees the closed connection, and reports it.
     }
+  }
 
-    static ServerSocketChannel forward(int port, Path socket) throws IOException {
-        return relay(
-                ServerSocketChannel.open()
-                        .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)),
-                () -> UnixDomainSocketAddress.of(socket));
+  private static void copy(SocketChannel from, SocketChannel to) {
+    try {
+      Channels.newInputStream(from).transferTo(Channels.newOutputStream(to));
+      to.shutdownOutput();
+    } catch (IOException _) {
+      // The other direction fails too, and both channels are then closed.
     }
-
-    /** Forwards each client to a server, until the returned listener is closed. */
-    static ServerSocketChannel relay(ServerSocketChannel listener, Supplier<SocketAddress> server) {
-        Thread.ofPlatform()
-                .name("console-relay")
-                .start(() -> {
-                    while (listener.isOpen()) {
-                        try {
-                            var client = listener.accept();
-                            Thread.startVirtualThread(() -> serve(client, server));
-                        } catch (IOException failed) {
-                            LockSupport.parkNanos(RETRY_DELAY.toNanos());
-                        }
-                    }
-                });
-        return listener;
-    }
-
-    private static void serve(SocketChannel client, Supplier<SocketAddress> address) {
-        try (client;
-                var server = SocketChannel.open(address.get())) {
-            Thread.startVirtualThread(() -> copy(client, server));
-            copy(server, client);
-        } catch (IOException _) {
-            // The client sees the closed connection, and reports it.
-        }
-    }
-
-    private static void copy(SocketChannel from, SocketChannel to) {
-        try {
-            Channels.newInputStream(from).transferTo(Channels.newOutputStream(to));
-            to.shutdownOutput();
-        } catch (IOException _) {
-            // The other direction fails too, and both channels are then closed.
-        }
-    }
+  }
 }

@@ -23,65 +23,64 @@ import org.jspecify.annotations.Nullable;
  * the times {@code now}, {@code at} and {@code asOf}.
  */
 final class ConsoleReplies {
-    private ConsoleReplies() {}
+  private ConsoleReplies() {}
 
-    record FabricOverview(
-            long version,
-            String cluster,
-            String servedBy,
-            Map<NodeState, Integer> nodes,
-            Map<TunnelState, Integer> tunnels,
-            @Nullable Instant checkedAt,
-            List<ConsoleProblem> problems,
-            int problemCount,
-            List<NetworkPartitionRow> partitions,
-            List<SiteRow> sites,
-            List<InterSiteTunnelTotals> links,
-            int linkCount,
-            List<RemoteClusterReport> clusters,
-            @Nullable NodesAndTunnels map) {}
+  record FabricOverview(
+      long version,
+      String cluster,
+      String servedBy,
+      Map<NodeState, Integer> nodes,
+      Map<TunnelState, Integer> tunnels,
+      @Nullable Instant checkedAt,
+      List<ConsoleProblem> problems,
+      int problemCount,
+      List<NetworkPartitionRow> partitions,
+      List<SiteRow> sites,
+      List<InterSiteTunnelTotals> links,
+      int linkCount,
+      List<RemoteClusterReport> clusters,
+      @Nullable NodesAndTunnels map) {}
 
-    record NodesAndTunnels(Collection<NodeRow> nodes, List<TunnelRow> tunnels) {}
+  record NodesAndTunnels(Collection<NodeRow> nodes, List<TunnelRow> tunnels) {}
 
-    record PagePosition(int total, int offset) {}
+  record PagePosition(int total, int offset) {}
 
-    /**
-     * A Community, with its first members and the states of all members in this cluster.
-     *
-     * @param selection the rule that selects the members; empty if there is none, or for a past
-     *     time
-     */
-    record CommunityRow(
-            String name,
-            String selection,
-            int memberCount,
-            List<String> members,
-            Map<NodeState, Integer> nodes) {}
+  /**
+   * A Community, with its first members and the states of all members in this cluster.
+   *
+   * @param selection the rule that selects the members; empty if there is none, or for a past time
+   */
+  record CommunityRow(
+      String name,
+      String selection,
+      int memberCount,
+      List<String> members,
+      Map<NodeState, Integer> nodes) {}
 
-    record NodeDetails(
-            NodeRow node,
-            Map<String, String> labels,
-            Collection<String> pods,
-            List<TunnelRow> tunnels,
-            int tunnelCount,
-            List<ConsoleProblem> problems,
-            List<HistoryReply.Entry> history,
-            @Nullable String historyProblem) {}
+  record NodeDetails(
+      NodeRow node,
+      Map<String, String> labels,
+      Collection<String> pods,
+      List<TunnelRow> tunnels,
+      int tunnelCount,
+      List<ConsoleProblem> problems,
+      List<HistoryReply.Entry> history,
+      @Nullable String historyProblem) {}
 
-    record TunnelDetails(
-            TunnelRow tunnel, List<HistoryReply.Entry> history, @Nullable String historyProblem) {}
+  record TunnelDetails(
+      TunnelRow tunnel, List<HistoryReply.Entry> history, @Nullable String historyProblem) {}
 
-    /** History entries, newest first. */
-    record HistoryPage(@Nullable Instant expiredUntil, List<HistoryReply.Entry> entries) {}
+  /** History entries, newest first. */
+  record HistoryPage(@Nullable Instant expiredUntil, List<HistoryReply.Entry> entries) {}
 
-    record ChangeTimeline(
-            @Nullable Instant first,
-            Instant from,
-            Instant to,
-            long bucketMillis,
-            List<ChangesPerPeriod> buckets) {}
+  record ChangeTimeline(
+      @Nullable Instant first,
+      Instant from,
+      Instant to,
+      long bucketMillis,
+      List<ChangesPerPeriod> buckets) {}
 
-    record PreviousAndNextChange(@Nullable Instant previous, @Nullable Instant next) {}
+  record PreviousAndNextChange(@Nullable Instant previous, @Nullable Instant next) {}
 
-    record StateVersionEvent(Instant now, Instant asOf, long version) {}
+  record StateVersionEvent(Instant now, Instant asOf, long version) {}
 }

@@ -31,445 +31,434 @@ import org.jspecify.annotations.Nullable;
  * and computed without I/O. The records are written to JSON as they are.
  */
 final class ConsoleSnapshot {
-    static final String CLOUD_SITE = "(cloud)";
-    static final String NO_SITE = "(no site)";
+  static final String CLOUD_SITE = "(cloud)";
+  static final String NO_SITE = "(no site)";
 
-    private static final int MAX_PARTITION_NAMES = 50;
+  private static final int MAX_PARTITION_NAMES = 50;
 
-    /** The time by which a node's own report of a fault may precede the failure of its tunnels. */
-    private static final Duration FAULT_LEAD_TIME = Duration.ofMinutes(1);
+  /** The time by which a node's own report of a fault may precede the failure of its tunnels. */
+  private static final Duration FAULT_LEAD_TIME = Duration.ofMinutes(1);
 
-    /** The state of a node, from worst to best. */
-    enum NodeState {
-        DOWN,
-        /** The cloud has lost contact with the node, which may or may not be running. */
-        OFFLINE,
-        DEGRADED,
-        UNKNOWN,
-        HEALTHY
+  /** The state of a node, from worst to best. */
+  enum NodeState {
+    DOWN,
+    /** The cloud has lost contact with the node, which may or may not be running. */
+    OFFLINE,
+    DEGRADED,
+    UNKNOWN,
+    HEALTHY
+  }
+
+  /** The state of a tunnel, from worst to best. */
+  enum TunnelState {
+    LOST,
+    DEGRADED,
+    PENDING,
+    UNKNOWN,
+    RELAYED,
+    DIRECT;
+
+    static TunnelState of(TunnelHealth health) {
+      return switch (health) {
+        case REFUSED, LOST, DOWN -> LOST;
+        case PLANNED -> PENDING;
+        case DEGRADED -> DEGRADED;
+        case UNKNOWN -> UNKNOWN;
+        case RELAYED -> RELAYED;
+        case ESTABLISHED -> DIRECT;
+      };
     }
+  }
 
-    /** The state of a tunnel, from worst to best. */
-    enum TunnelState {
-        LOST,
-        DEGRADED,
-        PENDING,
-        UNKNOWN,
-        RELAYED,
-        DIRECT;
+  /**
+   * A node as the console shows it.
+   *
+   * @param uplink the state of the node's best tunnel to a connector, or null if it has none
+   * @param partition the id of the node's partition, or null
+   * @param expectedOffline whether the node is offline, and has the label that makes this normal
+   * @param statistics null for a past time
+   */
+  record NodeRow(
+      String name,
+      String site,
+      String zone,
+      String region,
+      List<String> roles,
+      NodeState state,
+      @Nullable String cause,
+      Instant since,
+      @Nullable Instant lastSeen,
+      @Nullable String fabricAddress,
+      List<String> podCidrs,
+      List<String> communities,
+      Map<TunnelState, Integer> tunnels,
+      @Nullable TunnelState uplink,
+      @Nullable String partition,
+      boolean expectedOffline,
+      @Nullable NodeStatistics statistics) {}
 
-        static TunnelState of(TunnelHealth health) {
-            return switch (health) {
-                case REFUSED, LOST, DOWN -> LOST;
-                case PLANNED -> PENDING;
-                case DEGRADED -> DEGRADED;
-                case UNKNOWN -> UNKNOWN;
-                case RELAYED -> RELAYED;
-                case ESTABLISHED -> DIRECT;
-            };
-        }
+  /**
+   * A tunnel as the console shows it.
+   *
+   * @param reported the last reported state, which differs if both nodes are offline
+   */
+  record TunnelRow(
+      String a,
+      String b,
+      String aSite,
+      String bSite,
+      TunnelState state,
+      TunnelState reported,
+      Instant since,
+      @Nullable String cause,
+      boolean backbone,
+      List<TunnelEndRow> ends) {}
+
+  record TunnelEndRow(
+      String node, TunnelState state, String detail, Instant since, @Nullable String cause) {
+    static TunnelEndRow of(FabricStatus.TunnelEnd end) {
+      return new TunnelEndRow(
+          end.reporter(), TunnelState.of(end.state()), end.detail(), end.since(), end.cause());
     }
+  }
 
-    /**
-     * A node as the console shows it.
-     *
-     * @param uplink the state of the node's best tunnel to a connector, or null if it has none
-     * @param partition the id of the node's partition, or null
-     * @param expectedOffline whether the node is offline, and has the label that makes this normal
-     * @param statistics null for a past time
-     */
-    record NodeRow(
-            String name,
-            String site,
-            String zone,
-            String region,
-            List<String> roles,
-            NodeState state,
-            @Nullable String cause,
-            Instant since,
-            @Nullable Instant lastSeen,
-            @Nullable String fabricAddress,
-            List<String> podCidrs,
-            List<String> communities,
-            Map<TunnelState, Integer> tunnels,
-            @Nullable TunnelState uplink,
-            @Nullable String partition,
-            boolean expectedOffline,
-            @Nullable NodeStatistics statistics) {}
+  /**
+   * A group of nodes that have tunnels to each other but not to a connector.
+   *
+   * @param confirmed whether the nodes have reported on this period; if not, their tunnels are
+   *     known only from the reports that they sent before the cloud lost contact
+   */
+  record NetworkPartitionRow(
+      String id,
+      List<String> nodes,
+      int nodeCount,
+      List<String> sites,
+      Instant since,
+      boolean confirmed) {}
 
-    /**
-     * A tunnel as the console shows it.
-     *
-     * @param reported the last reported state, which differs if both nodes are offline
-     */
-    record TunnelRow(
-            String a,
-            String b,
-            String aSite,
-            String bSite,
-            TunnelState state,
-            TunnelState reported,
-            Instant since,
-            @Nullable String cause,
-            boolean backbone,
-            List<TunnelEndRow> ends) {}
+  /**
+   * The sums of a site.
+   *
+   * @param tunnels the tunnels between the site's nodes
+   * @param uplinks the tunnels to connectors in other sites
+   */
+  record SiteRow(
+      String name,
+      String region,
+      boolean cloud,
+      int nodeCount,
+      Map<NodeState, Integer> nodes,
+      Map<TunnelState, Integer> tunnels,
+      Map<TunnelState, Integer> uplinks,
+      int expectedOffline) {}
 
-    record TunnelEndRow(
-            String node, TunnelState state, String detail, Instant since, @Nullable String cause) {
-        static TunnelEndRow of(FabricStatus.TunnelEnd end) {
-            return new TunnelEndRow(
-                    end.reporter(),
-                    TunnelState.of(end.state()),
-                    end.detail(),
-                    end.since(),
-                    end.cause());
-        }
+  /** The sum of the tunnels between two sites. */
+  record InterSiteTunnelTotals(String a, String b, Map<TunnelState, Integer> tunnels) {
+    TunnelState worst() {
+      return Stream.of(TunnelState.values())
+          .filter(state -> tunnels.getOrDefault(state, 0) > 0)
+          .findFirst()
+          .orElse(TunnelState.DIRECT);
     }
+  }
 
-    /**
-     * A group of nodes that have tunnels to each other but not to a connector.
-     *
-     * @param confirmed whether the nodes have reported on this period; if not, their tunnels are
-     *     known only from the reports that they sent before the cloud lost contact
-     */
-    record NetworkPartitionRow(
-            String id,
-            List<String> nodes,
-            int nodeCount,
-            List<String> sites,
-            Instant since,
-            boolean confirmed) {}
+  /**
+   * The facts that the audit log lacks. For a past time, only the present labels are known.
+   *
+   * @param unresponsive the nodes that have not replied recently
+   */
+  record LiveFacts(
+      Map<String, Instant> lastSeen,
+      Set<String> unresponsive,
+      Map<String, NodeStatistics> statistics,
+      @Nullable Intent intent) {}
 
-    /**
-     * The sums of a site.
-     *
-     * @param tunnels the tunnels between the site's nodes
-     * @param uplinks the tunnels to connectors in other sites
-     */
-    record SiteRow(
-            String name,
-            String region,
-            boolean cloud,
-            int nodeCount,
-            Map<NodeState, Integer> nodes,
-            Map<TunnelState, Integer> tunnels,
-            Map<TunnelState, Integer> uplinks,
-            int expectedOffline) {}
-
-    /** The sum of the tunnels between two sites. */
-    record InterSiteTunnelTotals(String a, String b, Map<TunnelState, Integer> tunnels) {
-        TunnelState worst() {
-            return Stream.of(TunnelState.values())
-                    .filter(state -> tunnels.getOrDefault(state, 0) > 0)
-                    .findFirst()
-                    .orElse(TunnelState.DIRECT);
-        }
-    }
-
-    /**
-     * The facts that the audit log lacks. For a past time, only the present labels are known.
-     *
-     * @param unresponsive the nodes that have not replied recently
-     */
-    record LiveFacts(
-            Map<String, Instant> lastSeen,
-            Set<String> unresponsive,
-            Map<String, NodeStatistics> statistics,
-            @Nullable Intent intent) {}
-
-    /** Collects the facts about one node while the snapshot is computed. */
-    private static final class NodeRowBuilder {
-        private final FabricStatus.Node node;
-        private final String site;
-        private final SiteTotalsCollector sums;
-        private final boolean connector;
-        private final List<TunnelRow> tunnels = new ArrayList<>();
-        private final List<NodeRowBuilder> neighbors = new ArrayList<>();
-        private NodeState state = NodeState.UNKNOWN;
-        private @Nullable String cause;
-        private Instant since;
-        private @Nullable TunnelState uplink;
-        private Instant uplinkChanged = Instant.EPOCH;
-        private boolean hasLostUplink;
-        private boolean reportedLostUplink;
-        private @Nullable Instant contactLost;
-        private @Nullable String partition;
-
-        NodeRowBuilder(FabricStatus.Node node, Map<String, SiteTotalsCollector> sites) {
-            this.node = node;
-            this.sums =
-                    sites.computeIfAbsent(
-                            !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
-                            name -> new SiteTotalsCollector(name, node.region()));
-            this.site = sums.name();
-            this.connector = node.roles().contains(Role.CONNECTOR.toString());
-            this.since = node.since();
-        }
-
-        boolean isEdge() {
-            return node.roles().contains(Role.EDGE.toString());
-        }
-
-        /** Returns whether the node is offline, and has not reported on this period afterwards. */
-        boolean isUnobserved() {
-            return state == NodeState.OFFLINE && !reportedLostUplink;
-        }
-
-        void addUplink(FabricStatus.Tunnel tunnel) {
-            var found = TunnelState.of(tunnel.state());
-            uplink = uplink == null || found.compareTo(uplink) > 0 ? found : uplink;
-            if (found == TunnelState.LOST) {
-                hasLostUplink = true;
-                uplinkChanged =
-                        tunnel.since().isAfter(uplinkChanged) ? tunnel.since() : uplinkChanged;
-                reportedLostUplink |=
-                        tunnel.ends().stream()
-                                .anyMatch(end ->
-                                        end.reporter().equals(node.name())
-                                                && TunnelState.of(end.state()) == found);
-            }
-        }
-
-        void decideState(LiveFacts contact) {
-            var health = node.health();
-
-            boolean cutOff =
-                    !connector
-                            && hasLostUplink
-                            && (uplink == TunnelState.LOST || uplink == TunnelState.PENDING);
-            if (health != null) {
-                state = NodeState.valueOf(health.state().toUpperCase(Locale.ROOT));
-                cause = health.cause();
-                since = health.since();
-            }
-            if (cutOff || state == NodeState.OFFLINE) {
-                contactLost = cutOff ? uplinkChanged : since;
-            } else if (contact.unresponsive().contains(node.name())) {
-                contactLost = contact.lastSeen().get(node.name());
-            }
-            var lost = contactLost;
-            boolean hasFault =
-                    (state == NodeState.DOWN || state == NodeState.DEGRADED)
-                            && !String.valueOf(cause).startsWith(LocalNodeHealth.ISOLATED_MESSAGE);
-            // A fault explains the lost contact only if it began at about the same time.
-            if (lost == null
-                    || (hasFault
-                            && since.isAfter(lost.minus(FAULT_LEAD_TIME))
-                            && !(reportedLostUplink && state == NodeState.DEGRADED))) {
-                return;
-            }
-            since = lost;
-            state = NodeState.OFFLINE;
-            if (!hasFault || !reportedLostUplink) {
-                cause =
-                        reportedLostUplink
-                                ? "the node was running, but reached no connector"
-                                : FabricStatus.NodeHealthPeriod.UNREACHABLE;
-            }
-        }
-
-        NodeRow row(LiveFacts contact) {
-            var counts = zeros(TunnelState.class);
-            tunnels.forEach(tunnel -> counts.merge(tunnel.state(), 1, Integer::sum));
-            var seen = contact.lastSeen().get(node.name());
-            var intent = contact.intent();
-            return new NodeRow(
-                    node.name(),
-                    site,
-                    node.zone(),
-                    node.region(),
-                    node.roles(),
-                    state,
-                    cause,
-                    since,
-                    seen == null && state == NodeState.OFFLINE ? contactLost : seen,
-                    node.fabricAddress(),
-                    node.podCidrs(),
-                    node.communities(),
-                    counts,
-                    uplink,
-                    partition,
-                    state == NodeState.OFFLINE
-                            && intent != null
-                            && intent.isExpectedOffline(node.name()),
-                    contact.statistics().get(node.name()));
-        }
-    }
-
-    private final FabricStatus status;
-    private final Map<String, NodeRowBuilder> drafts = new LinkedHashMap<>();
-    private final Map<String, NodeRow> nodes = new LinkedHashMap<>();
+  /** Collects the facts about one node while the snapshot is computed. */
+  private static final class NodeRowBuilder {
+    private final FabricStatus.Node node;
+    private final String site;
+    private final SiteTotalsCollector sums;
+    private final boolean connector;
     private final List<TunnelRow> tunnels = new ArrayList<>();
-    private final List<NetworkPartitionRow> partitions = new ArrayList<>();
-    private final List<SiteRow> sites = new ArrayList<>();
-    private final List<InterSiteTunnelTotals> links = new ArrayList<>();
+    private final List<NodeRowBuilder> neighbors = new ArrayList<>();
+    private NodeState state = NodeState.UNKNOWN;
+    private @Nullable String cause;
+    private Instant since;
+    private @Nullable TunnelState uplink;
+    private Instant uplinkChanged = Instant.EPOCH;
+    private boolean hasLostUplink;
+    private boolean reportedLostUplink;
+    private @Nullable Instant contactLost;
+    private @Nullable String partition;
 
-    ConsoleSnapshot(FabricStatus status, LiveFacts contact) {
-        this.status = status;
-        var sums = new HashMap<String, SiteTotalsCollector>();
-        status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, sums)));
-        for (var tunnel : status.tunnels()) {
-            var a = draft(tunnel.low());
-            var b = draft(tunnel.high());
-            if (b.connector) {
-                a.addUplink(tunnel);
-            }
-            if (a.connector) {
-                b.addUplink(tunnel);
-            }
+    NodeRowBuilder(FabricStatus.Node node, Map<String, SiteTotalsCollector> sites) {
+      this.node = node;
+      this.sums =
+          sites.computeIfAbsent(
+              !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
+              name -> new SiteTotalsCollector(name, node.region()));
+      this.site = sums.name();
+      this.connector = node.roles().contains(Role.CONNECTOR.toString());
+      this.since = node.since();
+    }
+
+    boolean isEdge() {
+      return node.roles().contains(Role.EDGE.toString());
+    }
+
+    /** Returns whether the node is offline, and has not reported on this period afterwards. */
+    boolean isUnobserved() {
+      return state == NodeState.OFFLINE && !reportedLostUplink;
+    }
+
+    void addUplink(FabricStatus.Tunnel tunnel) {
+      var found = TunnelState.of(tunnel.state());
+      uplink = uplink == null || found.compareTo(uplink) > 0 ? found : uplink;
+      if (found == TunnelState.LOST) {
+        hasLostUplink = true;
+        uplinkChanged = tunnel.since().isAfter(uplinkChanged) ? tunnel.since() : uplinkChanged;
+        reportedLostUplink |=
+            tunnel.ends().stream()
+                .anyMatch(end ->
+                    end.reporter().equals(node.name()) && TunnelState.of(end.state()) == found);
+      }
+    }
+
+    void decideState(LiveFacts contact) {
+      var health = node.health();
+
+      boolean cutOff =
+          !connector
+              && hasLostUplink
+              && (uplink == TunnelState.LOST || uplink == TunnelState.PENDING);
+      if (health != null) {
+        state = NodeState.valueOf(health.state().toUpperCase(Locale.ROOT));
+        cause = health.cause();
+        since = health.since();
+      }
+      if (cutOff || state == NodeState.OFFLINE) {
+        contactLost = cutOff ? uplinkChanged : since;
+      } else if (contact.unresponsive().contains(node.name())) {
+        contactLost = contact.lastSeen().get(node.name());
+      }
+      var lost = contactLost;
+      boolean hasFault =
+          (state == NodeState.DOWN || state == NodeState.DEGRADED)
+              && !String.valueOf(cause).startsWith(LocalNodeHealth.ISOLATED_MESSAGE);
+      // A fault explains the lost contact only if it began at about the same time.
+      if (lost == null
+          || (hasFault
+              && since.isAfter(lost.minus(FAULT_LEAD_TIME))
+              && !(reportedLostUplink && state == NodeState.DEGRADED))) {
+        return;
+      }
+      since = lost;
+      state = NodeState.OFFLINE;
+      if (!hasFault || !reportedLostUplink) {
+        cause =
+            reportedLostUplink
+                ? "the node was running, but reached no connector"
+                : FabricStatus.NodeHealthPeriod.UNREACHABLE;
+      }
+    }
+
+    NodeRow row(LiveFacts contact) {
+      var counts = zeros(TunnelState.class);
+      tunnels.forEach(tunnel -> counts.merge(tunnel.state(), 1, Integer::sum));
+      var seen = contact.lastSeen().get(node.name());
+      var intent = contact.intent();
+      return new NodeRow(
+          node.name(),
+          site,
+          node.zone(),
+          node.region(),
+          node.roles(),
+          state,
+          cause,
+          since,
+          seen == null && state == NodeState.OFFLINE ? contactLost : seen,
+          node.fabricAddress(),
+          node.podCidrs(),
+          node.communities(),
+          counts,
+          uplink,
+          partition,
+          state == NodeState.OFFLINE && intent != null && intent.isExpectedOffline(node.name()),
+          contact.statistics().get(node.name()));
+    }
+  }
+
+  private final FabricStatus status;
+  private final Map<String, NodeRowBuilder> drafts = new LinkedHashMap<>();
+  private final Map<String, NodeRow> nodes = new LinkedHashMap<>();
+  private final List<TunnelRow> tunnels = new ArrayList<>();
+  private final List<NetworkPartitionRow> partitions = new ArrayList<>();
+  private final List<SiteRow> sites = new ArrayList<>();
+  private final List<InterSiteTunnelTotals> links = new ArrayList<>();
+
+  ConsoleSnapshot(FabricStatus status, LiveFacts contact) {
+    this.status = status;
+    var sums = new HashMap<String, SiteTotalsCollector>();
+    status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, sums)));
+    for (var tunnel : status.tunnels()) {
+      var a = draft(tunnel.low());
+      var b = draft(tunnel.high());
+      if (b.connector) {
+        a.addUplink(tunnel);
+      }
+      if (a.connector) {
+        b.addUplink(tunnel);
+      }
+    }
+    drafts.values().forEach(draft -> draft.decideState(contact));
+    status.tunnels().forEach(this::addTunnel);
+    tunnels.sort(Comparator.comparing(TunnelRow::state));
+    drafts.values().forEach(this::findPartition);
+    drafts.forEach((name, draft) -> {
+      var row = draft.row(contact);
+      nodes.put(name, row);
+      draft.sums.addNode(row, draft.isEdge());
+    });
+    sums.values().forEach(site -> sites.add(site.row()));
+    sites.sort(Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
+    var byState = new EnumMap<TunnelState, List<InterSiteTunnelTotals>>(TunnelState.class);
+    sums.values().stream()
+        .flatMap(SiteTotalsCollector::links)
+        .sorted(
+            Comparator.comparing(InterSiteTunnelTotals::a).thenComparing(InterSiteTunnelTotals::b))
+        .forEach(link -> byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
+    byState.values().forEach(links::addAll);
+  }
+
+  FabricStatus status() {
+    return status;
+  }
+
+  /** Returns all nodes, sorted by name. */
+  Collection<NodeRow> nodes() {
+    return nodes.values();
+  }
+
+  @Nullable NodeRow node(String name) {
+    return nodes.get(name);
+  }
+
+  /** Returns all tunnels, worst first. */
+  List<TunnelRow> tunnels() {
+    return tunnels;
+  }
+
+  /** Returns the tunnels of a node, worst first. */
+  List<TunnelRow> tunnelsOf(String node) {
+    var draft = drafts.get(node);
+    return draft == null
+        ? List.of()
+        : draft.tunnels.stream().sorted(Comparator.comparing(TunnelRow::state)).toList();
+  }
+
+  Optional<TunnelRow> tunnel(String one, String other) {
+    return tunnelsOf(one).stream()
+        .filter(each -> (each.a().equals(one) ? each.b() : each.a()).equals(other))
+        .findAny();
+  }
+
+  List<NetworkPartitionRow> partitions() {
+    return partitions;
+  }
+
+  /** Returns all sites by name, with the cloud's sites first. */
+  List<SiteRow> sites() {
+    return sites;
+  }
+
+  /** Returns the links between sites, worst first. */
+  List<InterSiteTunnelTotals> links() {
+    return links;
+  }
+
+  /** Counts the items in each state, including the states that no item has. */
+  static <T, S extends Enum<S>> Map<S, Integer> count(
+      Collection<T> items, Function<T, S> state, Class<S> type) {
+    var counts = zeros(type);
+    items.forEach(item -> counts.merge(state.apply(item), 1, Integer::sum));
+    return counts;
+  }
+
+  static <S extends Enum<S>> Map<S, Integer> zeros(Class<S> type) {
+    var counts = new EnumMap<S, Integer>(type);
+    for (var state : type.getEnumConstants()) {
+      counts.put(state, 0);
+    }
+    return counts;
+  }
+
+  private NodeRowBuilder draft(String name) {
+    return Objects.requireNonNull(drafts.get(name));
+  }
+
+  private void addTunnel(FabricStatus.Tunnel tunnel) {
+    var a = draft(tunnel.low());
+    var b = draft(tunnel.high());
+    var reported = TunnelState.of(tunnel.state());
+    boolean unobserved = a.isUnobserved() && b.isUnobserved();
+    var row =
+        new TunnelRow(
+            tunnel.low(),
+            tunnel.high(),
+            a.site,
+            b.site,
+            unobserved ? TunnelState.UNKNOWN : reported,
+            reported,
+            tunnel.since(),
+            tunnel.cause(),
+            tunnel.backbone(),
+            tunnel.ends().stream().map(TunnelEndRow::of).toList());
+    tunnels.add(row);
+    a.tunnels.add(row);
+    b.tunnels.add(row);
+    if (a.sums.equals(b.sums)) {
+      a.sums.addInnerTunnel(row.state());
+    } else {
+      a.sums.addTunnelTo(b.site, b.connector, row.state());
+      b.sums.addTunnelTo(a.site, a.connector, row.state());
+    }
+    // A relayed tunnel needs a connector, so it does not hold a partition together.
+    if (reported == TunnelState.DIRECT && a.contactLost != null && b.contactLost != null) {
+      a.neighbors.add(b);
+      b.neighbors.add(a);
+    }
+  }
+
+  /** Adds the partition that contains a node, unless there is none or it is already known. */
+  private void findPartition(NodeRowBuilder first) {
+    if (first.partition != null || first.neighbors.isEmpty()) {
+      return;
+    }
+    var id = first.node.name();
+    var members = new ArrayList<>(List.of(first));
+    first.partition = id;
+    for (int next = 0; next < members.size(); next++) {
+      for (var neighbor : members.get(next).neighbors) {
+        if (neighbor.partition == null) {
+          neighbor.partition = id;
+          members.add(neighbor);
         }
-        drafts.values().forEach(draft -> draft.decideState(contact));
-        status.tunnels().forEach(this::addTunnel);
-        tunnels.sort(Comparator.comparing(TunnelRow::state));
-        drafts.values().forEach(this::findPartition);
-        drafts.forEach((name, draft) -> {
-            var row = draft.row(contact);
-            nodes.put(name, row);
-            draft.sums.addNode(row, draft.isEdge());
-        });
-        sums.values().forEach(site -> sites.add(site.row()));
-        sites.sort(
-                Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
-        var byState = new EnumMap<TunnelState, List<InterSiteTunnelTotals>>(TunnelState.class);
-        sums.values().stream()
-                .flatMap(SiteTotalsCollector::links)
-                .sorted(
-                        Comparator.comparing(InterSiteTunnelTotals::a)
-                                .thenComparing(InterSiteTunnelTotals::b))
-                .forEach(link ->
-                        byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
-        byState.values().forEach(links::addAll);
+      }
     }
-
-    FabricStatus status() {
-        return status;
-    }
-
-    /** Returns all nodes, sorted by name. */
-    Collection<NodeRow> nodes() {
-        return nodes.values();
-    }
-
-    @Nullable NodeRow node(String name) {
-        return nodes.get(name);
-    }
-
-    /** Returns all tunnels, worst first. */
-    List<TunnelRow> tunnels() {
-        return tunnels;
-    }
-
-    /** Returns the tunnels of a node, worst first. */
-    List<TunnelRow> tunnelsOf(String node) {
-        var draft = drafts.get(node);
-        return draft == null
-                ? List.of()
-                : draft.tunnels.stream().sorted(Comparator.comparing(TunnelRow::state)).toList();
-    }
-
-    Optional<TunnelRow> tunnel(String one, String other) {
-        return tunnelsOf(one).stream()
-                .filter(each -> (each.a().equals(one) ? each.b() : each.a()).equals(other))
-                .findAny();
-    }
-
-    List<NetworkPartitionRow> partitions() {
-        return partitions;
-    }
-
-    /** Returns all sites by name, with the cloud's sites first. */
-    List<SiteRow> sites() {
-        return sites;
-    }
-
-    /** Returns the links between sites, worst first. */
-    List<InterSiteTunnelTotals> links() {
-        return links;
-    }
-
-    /** Counts the items in each state, including the states that no item has. */
-    static <T, S extends Enum<S>> Map<S, Integer> count(
-            Collection<T> items, Function<T, S> state, Class<S> type) {
-        var counts = zeros(type);
-        items.forEach(item -> counts.merge(state.apply(item), 1, Integer::sum));
-        return counts;
-    }
-
-    static <S extends Enum<S>> Map<S, Integer> zeros(Class<S> type) {
-        var counts = new EnumMap<S, Integer>(type);
-        for (var state : type.getEnumConstants()) {
-            counts.put(state, 0);
-        }
-        return counts;
-    }
-
-    private NodeRowBuilder draft(String name) {
-        return Objects.requireNonNull(drafts.get(name));
-    }
-
-    private void addTunnel(FabricStatus.Tunnel tunnel) {
-        var a = draft(tunnel.low());
-        var b = draft(tunnel.high());
-        var reported = TunnelState.of(tunnel.state());
-        boolean unobserved = a.isUnobserved() && b.isUnobserved();
-        var row =
-                new TunnelRow(
-                        tunnel.low(),
-                        tunnel.high(),
-                        a.site,
-                        b.site,
-                        unobserved ? TunnelState.UNKNOWN : reported,
-                        reported,
-                        tunnel.since(),
-                        tunnel.cause(),
-                        tunnel.backbone(),
-                        tunnel.ends().stream().map(TunnelEndRow::of).toList());
-        tunnels.add(row);
-        a.tunnels.add(row);
-        b.tunnels.add(row);
-        if (a.sums.equals(b.sums)) {
-            a.sums.addInnerTunnel(row.state());
-        } else {
-            a.sums.addTunnelTo(b.site, b.connector, row.state());
-            b.sums.addTunnelTo(a.site, a.connector, row.state());
-        }
-        // A relayed tunnel needs a connector, so it does not hold a partition together.
-        if (reported == TunnelState.DIRECT && a.contactLost != null && b.contactLost != null) {
-            a.neighbors.add(b);
-            b.neighbors.add(a);
-        }
-    }
-
-    /** Adds the partition that contains a node, unless there is none or it is already known. */
-    private void findPartition(NodeRowBuilder first) {
-        if (first.partition != null || first.neighbors.isEmpty()) {
-            return;
-        }
-        var id = first.node.name();
-        var members = new ArrayList<>(List.of(first));
-        first.partition = id;
-        for (int next = 0; next < members.size(); next++) {
-            for (var neighbor : members.get(next).neighbors) {
-                if (neighbor.partition == null) {
-                    neighbor.partition = id;
-                    members.add(neighbor);
-                }
-            }
-        }
-        partitions.add(
-                new NetworkPartitionRow(
-                        id,
-                        members.stream()
-                                .map(each -> each.node.name())
-                                .sorted()
-                                .limit(MAX_PARTITION_NAMES)
-                                .toList(),
-                        members.size(),
-                        members.stream().map(each -> each.site).distinct().sorted().toList(),
-                        members.stream()
-                                .flatMap(each -> Stream.ofNullable(each.contactLost))
-                                .max(Comparator.naturalOrder())
-                                .orElseThrow(),
-                        members.stream().noneMatch(NodeRowBuilder::isUnobserved)));
-    }
+    partitions.add(
+        new NetworkPartitionRow(
+            id,
+            members.stream()
+                .map(each -> each.node.name())
+                .sorted()
+                .limit(MAX_PARTITION_NAMES)
+                .toList(),
+            members.size(),
+            members.stream().map(each -> each.site).distinct().sorted().toList(),
+            members.stream()
+                .flatMap(each -> Stream.ofNullable(each.contactLost))
+                .max(Comparator.naturalOrder())
+                .orElseThrow(),
+            members.stream().noneMatch(NodeRowBuilder::isUnobserved)));
+  }
 }

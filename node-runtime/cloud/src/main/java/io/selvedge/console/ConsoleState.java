@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param checkedAt the time of the health checks whose findings are included, or null
  */
 record ConsoleState(
-        @Nullable Instant at,
-        Instant asOf,
-        long version,
-        ConsoleSnapshot snapshot,
-        List<ConsoleProblem> problems,
-        List<RemoteClusterReport> clusters,
-        @Nullable Instant checkedAt) {}
+    @Nullable Instant at,
+    Instant asOf,
+    long version,
+    ConsoleSnapshot snapshot,
+    List<ConsoleProblem> problems,
+    List<RemoteClusterReport> clusters,
+    @Nullable Instant checkedAt) {}

@@ -36,268 +36,259 @@ import org.slf4j.LoggerFactory;
  * which runs rarely.
  */
 final class LiveConsoleState implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(LiveConsoleState.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LiveConsoleState.class);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
-    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration FIRST_READ_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration FIRST_READ_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The age of the last read at which the audit log is reported as unavailable. */
-    private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(10);
+  /** The age of the last read at which the audit log is reported as unavailable. */
+  private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The time without a reply after which a node is unresponsive: three probe intervals. */
-    static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
+  /** The time without a reply after which a node is unresponsive: three probe intervals. */
+  static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
 
-    /** The age at which an unchanged state is computed again, to update its timestamps. */
-    private static final Duration MAX_STATE_AGE = Duration.ofSeconds(5);
+  /** The age at which an unchanged state is computed again, to update its timestamps. */
+  private static final Duration MAX_STATE_AGE = Duration.ofSeconds(5);
 
-    /** The minimum time between two health checks, each of which costs an edge about 22 kB. */
-    static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
+  /** The minimum time between two health checks, each of which costs an edge about 22 kB. */
+  static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
 
-    private static final int MAX_REFRESHED_NODES = 32;
+  private static final int MAX_REFRESHED_NODES = 32;
 
-    private final ConsoleDataSources sources;
-    private final Runnable onIdle;
+  private final ConsoleDataSources sources;
+  private final Runnable onIdle;
 
-    private volatile @Nullable VersionedAuditStatus audit;
-    private volatile @Nullable String auditFailure;
-    private volatile @Nullable HealthCheckRun checks;
-    private volatile Instant lastRequest = Instant.EPOCH;
+  private volatile @Nullable VersionedAuditStatus audit;
+  private volatile @Nullable String auditFailure;
+  private volatile @Nullable HealthCheckRun checks;
+  private volatile Instant lastRequest = Instant.EPOCH;
 
-    // These fields are guarded by this.
-    private @Nullable Thread poller;
-    private CountDownLatch firstRead = new CountDownLatch(1);
-    private @Nullable Thread checker;
-    private Instant checkStarted = Instant.EPOCH;
+  // These fields are guarded by this.
+  private @Nullable Thread poller;
+  private CountDownLatch firstRead = new CountDownLatch(1);
+  private @Nullable Thread checker;
+  private Instant checkStarted = Instant.EPOCH;
 
-    private @Nullable CachedState computed;
-    private Instant compared = Instant.EPOCH;
-    private long version;
-    private boolean closed;
+  private @Nullable CachedState computed;
+  private Instant compared = Instant.EPOCH;
+  private long version;
+  private boolean closed;
 
-    /** A status from the audit log, with a number that increases when the status changes. */
-    private record VersionedAuditStatus(FabricStatus status, long revision, Instant time) {}
+  /** A status from the audit log, with a number that increases when the status changes. */
+  private record VersionedAuditStatus(FabricStatus status, long revision, Instant time) {}
 
-    private record HealthCheckRun(FabricHealth findings, Instant time) {}
+  private record HealthCheckRun(FabricHealth findings, Instant time) {}
 
-    /** The inputs whose change makes viewers reload. */
-    private record ReloadTriggers(
-            long revision,
-            @Nullable String auditFailure,
-            Set<String> unresponsive,
-            List<Problem> rejections,
-            List<Map<String, @Nullable Object>> clusters,
-            @Nullable Instant checked) {}
+  /** The inputs whose change makes viewers reload. */
+  private record ReloadTriggers(
+      long revision,
+      @Nullable String auditFailure,
+      Set<String> unresponsive,
+      List<Problem> rejections,
+      List<Map<String, @Nullable Object>> clusters,
+      @Nullable Instant checked) {}
 
-    private record CachedState(ReloadTriggers inputs, ConsoleState state, Instant time) {}
+  private record CachedState(ReloadTriggers inputs, ConsoleState state, Instant time) {}
 
-    /**
-     * Creates the state without reading anything.
-     *
-     * @param onIdle called when the console has had no viewers for a while
-     */
-    LiveConsoleState(ConsoleDataSources sources, Runnable onIdle) {
-        this.sources = sources;
-        this.onIdle = onIdle;
+  /**
+   * Creates the state without reading anything.
+   *
+   * @param onIdle called when the console has had no viewers for a while
+   */
+  LiveConsoleState(ConsoleDataSources sources, Runnable onIdle) {
+    this.sources = sources;
+    this.onIdle = onIdle;
+  }
+
+  /** Starts to follow the audit log, if necessary, so that the next request is fast. */
+  synchronized CountDownLatch start() {
+    lastRequest = sources.clock().instant();
+    if (poller == null && !closed) {
+      var latch = new CountDownLatch(1);
+      firstRead = latch;
+      // A platform thread, because a long computation would block other virtual threads.
+      poller = Thread.ofPlatform().daemon().name("console-audit").start(() -> poll(latch));
     }
+    return firstRead;
+  }
 
-    /** Starts to follow the audit log, if necessary, so that the next request is fast. */
-    synchronized CountDownLatch start() {
-        lastRequest = sources.clock().instant();
-        if (poller == null && !closed) {
-            var latch = new CountDownLatch(1);
-            firstRead = latch;
-            // A platform thread, because a long computation would block other virtual threads.
-            poller = Thread.ofPlatform().daemon().name("console-audit").start(() -> poll(latch));
-        }
-        return firstRead;
+  /** Returns the present state. Only the first call waits for the database, for a few seconds. */
+  ConsoleState get() {
+    var latch = start();
+    try {
+      if (!latch.await(FIRST_READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+        latch.countDown();
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
+    return current();
+  }
 
-    /** Returns the present state. Only the first call waits for the database, for a few seconds. */
-    ConsoleState get() {
-        var latch = start();
-        try {
-            if (!latch.await(FIRST_READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                latch.countDown();
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        return current();
+  @Override
+  public synchronized void close() {
+    // The threads are not interrupted, because an interrupt closes the file of an H2 database.
+    closed = true;
+  }
+
+  private void poll(CountDownLatch latch) {
+    try {
+      while (isInUse()) {
+        read();
+        latch.countDown();
+        Thread.sleep(auditFailure == null ? POLL_INTERVAL : RETRY_INTERVAL);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
+  }
 
-    @Override
-    public synchronized void close() {
-        // The threads are not interrupted, because an interrupt closes the file of an H2 database.
-        closed = true;
+  /** Returns whether the console has viewers, and frees the state if it has none. */
+  private synchronized boolean isInUse() {
+    if (!closed && !isOlder(lastRequest, IDLE_TIMEOUT)) {
+      return true;
     }
+    poller = null;
+    audit = null;
+    auditFailure = null;
+    checks = null;
+    computed = null;
+    checkStarted = Instant.EPOCH;
+    sources.audit().release();
+    onIdle.run();
+    return false;
+  }
 
-    private void poll(CountDownLatch latch) {
-        try {
-            while (isInUse()) {
-                read();
-                latch.countDown();
-                Thread.sleep(auditFailure == null ? POLL_INTERVAL : RETRY_INTERVAL);
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+  @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
+  private void read() {
+    try {
+      var status = sources.audit().current(sources.clock().instant());
+      var last = audit;
+      long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
+      audit = new VersionedAuditStatus(status, revision, sources.clock().instant());
+      auditFailure = null;
+    } catch (RuntimeException failed) {
+      LOG.debug("failed to read the audit log for the console", failed);
+      auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
     }
+  }
 
-    /** Returns whether the console has viewers, and frees the state if it has none. */
-    private synchronized boolean isInUse() {
-        if (!closed && !isOlder(lastRequest, IDLE_TIMEOUT)) {
-            return true;
-        }
-        poller = null;
-        audit = null;
-        auditFailure = null;
-        checks = null;
-        computed = null;
-        checkStarted = Instant.EPOCH;
-        sources.audit().release();
-        onIdle.run();
-        return false;
+  private synchronized ConsoleState current() {
+    var now = sources.clock().instant();
+    var read = audit;
+    var last = computed;
+    long revision = read == null ? 0 : read.revision();
+    if (last != null && last.inputs().revision() == revision && !isOlder(compared, POLL_INTERVAL)) {
+      return last.state();
     }
-
-    @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
-    private void read() {
-        try {
-            var status = sources.audit().current(sources.clock().instant());
-            var last = audit;
-            long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
-            audit = new VersionedAuditStatus(status, revision, sources.clock().instant());
-            auditFailure = null;
-        } catch (RuntimeException failed) {
-            LOG.debug("failed to read the audit log for the console", failed);
-            auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
-        }
+    compared = now;
+    var live = sources.live().get();
+    var clusters = RemoteClustersReply.query(sources.diagnostics());
+    var checked = checks;
+    var inputs =
+        new ReloadTriggers(
+            revision,
+            auditFailure == null && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
+                ? "the audit database has not answered yet"
+                : auditFailure,
+            live.seen().entrySet().stream()
+                .filter(each -> each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet()),
+            live.problems(),
+            clusters.stream().map(LiveConsoleState::withoutAge).toList(),
+            checked == null ? null : checked.time());
+    if (last == null || !last.inputs().equals(inputs)) {
+      version++;
+    } else if (!isOlder(last.time(), MAX_STATE_AGE)) {
+      return last.state();
     }
-
-    private synchronized ConsoleState current() {
-        var now = sources.clock().instant();
-        var read = audit;
-        var last = computed;
-        long revision = read == null ? 0 : read.revision();
-        if (last != null
-                && last.inputs().revision() == revision
-                && !isOlder(compared, POLL_INTERVAL)) {
-            return last.state();
-        }
-        compared = now;
-        var live = sources.live().get();
-        var clusters = RemoteClustersReply.query(sources.diagnostics());
-        var checked = checks;
-        var inputs =
-                new ReloadTriggers(
-                        revision,
-                        auditFailure == null
-                                        && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
-                                ? "the audit database has not answered yet"
-                                : auditFailure,
-                        live.seen().entrySet().stream()
-                                .filter(each ->
-                                        each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
-                                .map(Map.Entry::getKey)
-                                .collect(Collectors.toSet()),
-                        live.problems(),
-                        clusters.stream().map(LiveConsoleState::withoutAge).toList(),
-                        checked == null ? null : checked.time());
-        if (last == null || !last.inputs().equals(inputs)) {
-            version++;
-        } else if (!isOlder(last.time(), MAX_STATE_AGE)) {
-            return last.state();
-        }
-        var asOf = read == null ? now : read.time();
-        var snapshot =
-                new ConsoleSnapshot(
-                        read == null ? statusFromRecords(now) : read.status(),
-                        new ConsoleSnapshot.LiveFacts(
-                                live.seen(),
-                                inputs.unresponsive(),
-                                sources.diagnostics()
-                                        .apply(new DiagnosticsRequest.Statistics())
-                                        .replyIfOk(NodeStatistics.ByNode.class)
-                                        .map(NodeStatistics.ByNode::nodes)
-                                        .orElse(Map.of()),
-                                sources.intent().get()));
-        // The audit log has only the start of a fault's description, and often not its fix.
-        snapshot.nodes().stream()
-                .filter(node ->
-                        (node.state() == NodeState.DOWN || node.state() == NodeState.DEGRADED)
-                                && ConsoleProblemFinder.ownProblem(node) == null)
-                .limit(MAX_REFRESHED_NODES)
-                .forEach(this::refresh);
-        var finder = new ConsoleProblemFinder(snapshot, asOf);
-        var failure = inputs.auditFailure();
-        if (failure != null) {
-            finder.addAuditFailure(failure, now);
-        }
-        finder.addClusters(clusters, now);
-        finder.addRejections(live.problems(), now);
-        if (checked != null) {
-            finder.addChecks(checked.findings(), checked.time());
-        }
-        var state =
-                new ConsoleState(
-                        null,
-                        asOf,
-                        version,
-                        snapshot,
-                        finder.problems(),
-                        clusters,
-                        inputs.checked());
-        computed = new CachedState(inputs, state, now);
-        checkIfDue(now);
-        return state;
+    var asOf = read == null ? now : read.time();
+    var snapshot =
+        new ConsoleSnapshot(
+            read == null ? statusFromRecords(now) : read.status(),
+            new ConsoleSnapshot.LiveFacts(
+                live.seen(),
+                inputs.unresponsive(),
+                sources
+                    .diagnostics()
+                    .apply(new DiagnosticsRequest.Statistics())
+                    .replyIfOk(NodeStatistics.ByNode.class)
+                    .map(NodeStatistics.ByNode::nodes)
+                    .orElse(Map.of()),
+                sources.intent().get()));
+    // The audit log has only the start of a fault's description, and often not its fix.
+    snapshot.nodes().stream()
+        .filter(node ->
+            (node.state() == NodeState.DOWN || node.state() == NodeState.DEGRADED)
+                && ConsoleProblemFinder.ownProblem(node) == null)
+        .limit(MAX_REFRESHED_NODES)
+        .forEach(this::refresh);
+    var finder = new ConsoleProblemFinder(snapshot, asOf);
+    var failure = inputs.auditFailure();
+    if (failure != null) {
+      finder.addAuditFailure(failure, now);
     }
-
-    /** Requests the statistics of a node, which a later state then contains. */
-    void refresh(NodeRow node) {
-        var address = node.fabricAddress();
-        if (address != null) {
-            var _ =
-                    sources.diagnostics()
-                            .apply(
-                                    new DiagnosticsRequest.RefreshStatistics(
-                                            IpAddress.parse(address)));
-        }
+    finder.addClusters(clusters, now);
+    finder.addRejections(live.problems(), now);
+    if (checked != null) {
+      finder.addChecks(checked.findings(), checked.time());
     }
+    var state =
+        new ConsoleState(
+            null, asOf, version, snapshot, finder.problems(), clusters, inputs.checked());
+    computed = new CachedState(inputs, state, now);
+    checkIfDue(now);
+    return state;
+  }
 
-    private FabricStatus statusFromRecords(Instant now) {
-        return new FabricStatus(
-                now, null, sources.grantedNodes().get(), List.of(), List.of(), List.of());
+  /** Requests the statistics of a node, which a later state then contains. */
+  void refresh(NodeRow node) {
+    var address = node.fabricAddress();
+    if (address != null) {
+      var _ =
+          sources
+              .diagnostics()
+              .apply(new DiagnosticsRequest.RefreshStatistics(IpAddress.parse(address)));
     }
+  }
 
-    private static Map<String, @Nullable Object> withoutAge(RemoteClusterReport cluster) {
-        var fields = Json.fields(cluster);
-        fields.remove("dataAgeSeconds");
-        return fields;
+  private FabricStatus statusFromRecords(Instant now) {
+    return new FabricStatus(
+        now, null, sources.grantedNodes().get(), List.of(), List.of(), List.of());
+  }
+
+  private static Map<String, @Nullable Object> withoutAge(RemoteClusterReport cluster) {
+    var fields = Json.fields(cluster);
+    fields.remove("dataAgeSeconds");
+    return fields;
+  }
+
+  private void checkIfDue(Instant now) {
+    if (!closed
+        && (checker == null || !checker.isAlive())
+        && isOlder(checkStarted, CHECK_INTERVAL)) {
+      checkStarted = now;
+
+      checker = Thread.ofVirtual().name("console-checks").start(() -> check(now));
     }
+  }
 
-    private void checkIfDue(Instant now) {
-        if (!closed
-                && (checker == null || !checker.isAlive())
-                && isOlder(checkStarted, CHECK_INTERVAL)) {
-            checkStarted = now;
-
-            checker = Thread.ofVirtual().name("console-checks").start(() -> check(now));
-        }
+  private void check(Instant started) {
+    try {
+      var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
+      answer
+          .replyIfOk(FabricHealth.class)
+          .ifPresent(health -> checks = new HealthCheckRun(health, started));
+    } catch (RuntimeException failed) {
+      LOG.debug("failed to run the health checks for the console", failed);
     }
+  }
 
-    private void check(Instant started) {
-        try {
-            var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-            answer.replyIfOk(FabricHealth.class)
-                    .ifPresent(health -> checks = new HealthCheckRun(health, started));
-        } catch (RuntimeException failed) {
-            LOG.debug("failed to run the health checks for the console", failed);
-        }
-    }
-
-    /** Returns whether a time is older than an age, or the clock was set back by that much. */
-    private boolean isOlder(Instant time, Duration age) {
-        return Duration.between(time, sources.clock().instant()).abs().compareTo(age) >= 0;
-    }
+  /** Returns whether a time is older than an age, or the clock was set back by that much. */
+  private boolean isOlder(Instant time, Duration age) {
+    return Duration.between(time, sources.clock().instant()).abs().compareTo(age) >= 0;
+  }
 }

@@ -25,50 +25,50 @@ import org.jspecify.annotations.Nullable;
  * in the result.
  */
 public final class DryRun {
-    private DryRun() {}
+  private DryRun() {}
 
-    /**
-     * Computes the effect of replacing the current intent with the proposed one.
-     *
-     * @param current the current intent, or null if there is none yet
-     * @param hostConfigs supplies the host configuration of a node with the given roles
-     */
-    public static DryRunResult of(
-            FabricSnapshot snapshot,
-            @Nullable Intent current,
-            Intent proposed,
-            Function<Set<Role>, HostNetworkSettings> hostConfigs) {
-        var unenrolled = new TreeSet<>(proposed.nodes().keySet());
-        if (current != null) {
-            unenrolled.addAll(current.nodes().keySet());
-        }
-        unenrolled.removeAll(snapshot.keys().keySet());
-        unenrolled.removeAll(snapshot.grantedNodes());
-        var keys = new TreeMap<>(snapshot.keys());
-        unenrolled.forEach(node -> keys.put(node, placeholderKeys(node)));
-
-        var authority = new DryRunAuthority(snapshot);
-        var before = current == null ? authority.before() : authority.apply(current, keys);
-        var after = authority.apply(proposed, keys);
-        var problems = new TreeSet<>(after.problems());
-        problems.removeAll(before.problems());
-        unenrolled.retainAll(proposed.nodes().keySet());
-        var policies =
-                PolicyDiffCalculator.compare(
-                        current == null ? PolicyIntent.EMPTY : current.policies(),
-                        proposed,
-                        after.view(),
-                        PolicyDiffCalculator.MAX_EVALUATIONS);
-        return new PlanDiffCalculator(before.view(), after.view(), hostConfigs)
-                .forecast(unenrolled, problems, policies);
+  /**
+   * Computes the effect of replacing the current intent with the proposed one.
+   *
+   * @param current the current intent, or null if there is none yet
+   * @param hostConfigs supplies the host configuration of a node with the given roles
+   */
+  public static DryRunResult of(
+      FabricSnapshot snapshot,
+      @Nullable Intent current,
+      Intent proposed,
+      Function<Set<Role>, HostNetworkSettings> hostConfigs) {
+    var unenrolled = new TreeSet<>(proposed.nodes().keySet());
+    if (current != null) {
+      unenrolled.addAll(current.nodes().keySet());
     }
+    unenrolled.removeAll(snapshot.keys().keySet());
+    unenrolled.removeAll(snapshot.grantedNodes());
+    var keys = new TreeMap<>(snapshot.keys());
+    unenrolled.forEach(node -> keys.put(node, placeholderKeys(node)));
 
-    /**
-     * Returns placeholder keys for a node that is not enrolled. They are unique per node, because
-     * the authority does not grant the same key twice.
-     */
-    private static NodeKeys placeholderKeys(String node) {
-        var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
-        return new NodeKeys(new RecordPublicKey(digest), new IkeKey(digest));
-    }
+    var authority = new DryRunAuthority(snapshot);
+    var before = current == null ? authority.before() : authority.apply(current, keys);
+    var after = authority.apply(proposed, keys);
+    var problems = new TreeSet<>(after.problems());
+    problems.removeAll(before.problems());
+    unenrolled.retainAll(proposed.nodes().keySet());
+    var policies =
+        PolicyDiffCalculator.compare(
+            current == null ? PolicyIntent.EMPTY : current.policies(),
+            proposed,
+            after.view(),
+            PolicyDiffCalculator.MAX_EVALUATIONS);
+    return new PlanDiffCalculator(before.view(), after.view(), hostConfigs)
+        .forecast(unenrolled, problems, policies);
+  }
+
+  /**
+   * Returns placeholder keys for a node that is not enrolled. They are unique per node, because the
+   * authority does not grant the same key twice.
+   */
+  private static NodeKeys placeholderKeys(String node) {
+    var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
+    return new NodeKeys(new RecordPublicKey(digest), new IkeKey(digest));
+  }
 }

@@ -31,62 +31,62 @@ import java.util.TreeSet;
  * @param keys the registered keys, by node name
  */
 public record FabricSnapshot(
-        String cluster,
-        RecordPublicKey root,
-        RecordPublicKey authority,
-        List<SignedRecord> records,
-        SortedMap<String, NodeKeys> keys) {
-    public FabricSnapshot {
-        records = SignedRecordFilters.newest(records);
-        keys = Immutable.sortedMap(keys);
-    }
+    String cluster,
+    RecordPublicKey root,
+    RecordPublicKey authority,
+    List<SignedRecord> records,
+    SortedMap<String, NodeKeys> keys) {
+  public FabricSnapshot {
+    records = SignedRecordFilters.newest(records);
+    keys = Immutable.sortedMap(keys);
+  }
 
-    /** Returns whether the authority has already published the fabric settings. */
-    boolean isInitialized() {
-        return records.stream()
-                .filter(this::isOfAuthority)
-                .anyMatch(record -> record.type().equals(RecordType.FABRIC_SETTINGS));
-    }
+  /** Returns whether the authority has already published the fabric settings. */
+  boolean isInitialized() {
+    return records.stream()
+        .filter(this::isOfAuthority)
+        .anyMatch(record -> record.type().equals(RecordType.FABRIC_SETTINGS));
+  }
 
-    /**
-     * Returns the names of the nodes that have a grant among the records, even if it is no longer
-     * valid.
-     */
-    SortedSet<String> grantedNodes() {
-        var names = new TreeSet<String>();
-        SignedRecordFilters.payloads(records, NodeGrant.class)
-                .forEach(grant -> names.add(grant.name()));
-        return names;
-    }
+  /**
+   * Returns the names of the nodes that have a grant among the records, even if it is no longer
+   * valid.
+   */
+  SortedSet<String> grantedNodes() {
+    var names = new TreeSet<String>();
+    SignedRecordFilters.payloads(records, NodeGrant.class)
+        .forEach(grant -> names.add(grant.name()));
+    return names;
+  }
 
-    /**
-     * Returns the records that the authority did not write: those of the root, and those that nodes
-     * publish about themselves.
-     */
-    List<DecodedRecord> nonAuthorityRecords() {
-        var decoded = new ArrayList<DecodedRecord>();
-        records.stream()
-                .filter(record -> !isOfAuthority(record))
-                .forEach(record -> record.decode().ifPresent(decoded::add));
-        if (decoded.stream().noneMatch(one -> one.payload() instanceof TrustBundle)) {
-            decoded.add(trust());
-        }
-        return decoded;
+  /**
+   * Returns the records that the authority did not write: those of the root, and those that nodes
+   * publish about themselves.
+   */
+  List<DecodedRecord> nonAuthorityRecords() {
+    var decoded = new ArrayList<DecodedRecord>();
+    records.stream()
+        .filter(record -> !isOfAuthority(record))
+        .forEach(record -> record.decode().ifPresent(decoded::add));
+    if (decoded.stream().noneMatch(one -> one.payload() instanceof TrustBundle)) {
+      decoded.add(trust());
     }
+    return decoded;
+  }
 
-    private DecodedRecord trust() {
-        var trusted = authority;
-        return new DecodedRecord(
-                new RecordHeader(
-                        RecordType.TRUST_BUNDLE,
-                        new Subject(cluster, "trust"),
-                        root,
-                        new Scope.Fabric(),
-                        new RecordVersion(1, 1)),
-                new TrustBundle(List.of(trusted)));
-    }
+  private DecodedRecord trust() {
+    var trusted = authority;
+    return new DecodedRecord(
+        new RecordHeader(
+            RecordType.TRUST_BUNDLE,
+            new Subject(cluster, "trust"),
+            root,
+            new Scope.Fabric(),
+            new RecordVersion(1, 1)),
+        new TrustBundle(List.of(trusted)));
+  }
 
-    private boolean isOfAuthority(SignedRecord record) {
-        return record.writer().equals(authority);
-    }
+  private boolean isOfAuthority(SignedRecord record) {
+    return record.writer().equals(authority);
+  }
 }

@@ -45,237 +45,227 @@ import org.jspecify.annotations.Nullable;
  * contain the trusted records before and after a change. Each instance can be used only once.
  */
 final class PlanDiffCalculator {
-    private final View before;
-    private final View after;
-    private final Function<Set<Role>, HostNetworkSettings> hostConfigs;
-    private final @Nullable Set<Scope> changedScopes;
-    private final Map<String, String> names = new HashMap<>();
-    private final Map<Cidr, String> owners = new HashMap<>();
-    private final List<NodeChange> nodes = new ArrayList<>();
-    private final SortedMap<String, TunnelChange> tunnels = new TreeMap<>();
-    private final SortedMap<String, AllowedCidrPairChange> pairs = new TreeMap<>();
-    private final SortedMap<String, List<HostResourceChange>> resources = new TreeMap<>();
+  private final View before;
+  private final View after;
+  private final Function<Set<Role>, HostNetworkSettings> hostConfigs;
+  private final @Nullable Set<Scope> changedScopes;
+  private final Map<String, String> names = new HashMap<>();
+  private final Map<Cidr, String> owners = new HashMap<>();
+  private final List<NodeChange> nodes = new ArrayList<>();
+  private final SortedMap<String, TunnelChange> tunnels = new TreeMap<>();
+  private final SortedMap<String, AllowedCidrPairChange> pairs = new TreeMap<>();
+  private final SortedMap<String, List<HostResourceChange>> resources = new TreeMap<>();
 
-    PlanDiffCalculator(
-            View before, View after, Function<Set<Role>, HostNetworkSettings> hostConfigs) {
-        this.before = before;
-        this.after = after;
-        this.hostConfigs = hostConfigs;
-        this.changedScopes = changedScopes(before, after);
-    }
+  PlanDiffCalculator(
+      View before, View after, Function<Set<Role>, HostNetworkSettings> hostConfigs) {
+    this.before = before;
+    this.after = after;
+    this.hostConfigs = hostConfigs;
+    this.changedScopes = changedScopes(before, after);
+  }
 
-    DryRunResult forecast(
-            SortedSet<String> unenrolled, SortedSet<String> problems, PolicyDiff policies) {
-        var all = new TreeMap<>(before.grants());
-        all.putAll(after.grants());
-        all.forEach((node, grant) -> {
-            names.put(node.toString(), grant.payload().name());
-            grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
-        });
-        all.forEach((node, grant) -> compare(node, grant.payload()));
-        return new DryRunResult(
-                nodes,
-                List.copyOf(tunnels.values()),
-                List.copyOf(pairs.values()),
-                resources,
-                unenrolled,
-                problems,
-                policies);
-    }
+  DryRunResult forecast(
+      SortedSet<String> unenrolled, SortedSet<String> problems, PolicyDiff policies) {
+    var all = new TreeMap<>(before.grants());
+    all.putAll(after.grants());
+    all.forEach((node, grant) -> {
+      names.put(node.toString(), grant.payload().name());
+      grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
+    });
+    all.forEach((node, grant) -> compare(node, grant.payload()));
+    return new DryRunResult(
+        nodes,
+        List.copyOf(tunnels.values()),
+        List.copyOf(pairs.values()),
+        resources,
+        unenrolled,
+        problems,
+        policies);
+  }
 
-    private void compare(Subject node, NodeGrant grant) {
-        var change = GrantChangeDescriber.of(before.nodeGrant(node), after.nodeGrant(node));
-        if (change != null) {
-            nodes.add(change);
-        }
-        if (!isAffected(node)) {
-            return;
-        }
-        var plans = new IncrementalPlanner(node, hostConfigs.apply(grant.roles()));
-        var oldPlan = plans.next(before);
-        var newPlan = plans.next(after);
-        if (oldPlan.equals(newPlan)) {
-            return;
-        }
-        var changes = new ArrayList<HostResourceChange>();
-        compare("ip", oldPlan, newPlan, Plan::ip, changes);
-        compare("filter", oldPlan, newPlan, Plan::filter, changes);
-        compare("cni", oldPlan, newPlan, Plan::cni, changes);
-        compare("ike", oldPlan, newPlan, Plan::relay, changes);
-        compare("ike", oldPlan, newPlan, Plan::direct, changes);
-        compare(
-                "ike",
-                oldPlan,
-                newPlan,
-                plan -> PersistentSortedMap.copyOf(plan.endToEnd()),
-                changes);
-        compare("route", oldPlan, newPlan, PlanDiffCalculator::routes, changes);
-        if (!changes.isEmpty()) {
-            resources.put(grant.name(), changes);
-        }
-        comparePairs(node, oldPlan.filter(), newPlan.filter());
-        comparePeers(grant.name(), oldPlan, newPlan);
+  private void compare(Subject node, NodeGrant grant) {
+    var change = GrantChangeDescriber.of(before.nodeGrant(node), after.nodeGrant(node));
+    if (change != null) {
+      nodes.add(change);
     }
+    if (!isAffected(node)) {
+      return;
+    }
+    var plans = new IncrementalPlanner(node, hostConfigs.apply(grant.roles()));
+    var oldPlan = plans.next(before);
+    var newPlan = plans.next(after);
+    if (oldPlan.equals(newPlan)) {
+      return;
+    }
+    var changes = new ArrayList<HostResourceChange>();
+    compare("ip", oldPlan, newPlan, Plan::ip, changes);
+    compare("filter", oldPlan, newPlan, Plan::filter, changes);
+    compare("cni", oldPlan, newPlan, Plan::cni, changes);
+    compare("ike", oldPlan, newPlan, Plan::relay, changes);
+    compare("ike", oldPlan, newPlan, Plan::direct, changes);
+    compare("ike", oldPlan, newPlan, plan -> PersistentSortedMap.copyOf(plan.endToEnd()), changes);
+    compare("route", oldPlan, newPlan, PlanDiffCalculator::routes, changes);
+    if (!changes.isEmpty()) {
+      resources.put(grant.name(), changes);
+    }
+    comparePairs(node, oldPlan.filter(), newPlan.filter());
+    comparePeers(grant.name(), oldPlan, newPlan);
+  }
 
-    /**
-     * Returns whether any changed record is in a scope (a group of records) that the node
-     * subscribes to. A node's configuration depends only on those records, so all other nodes can
-     * be skipped.
-     */
-    private boolean isAffected(Subject node) {
-        return changedScopes == null
-                || Stream.of(before, after)
-                        .map(view -> view.subscriptions(node))
-                        .anyMatch(subscribed ->
-                                subscribed.all()
-                                        || changedScopes.stream().anyMatch(subscribed::covers));
-    }
+  /**
+   * Returns whether any changed record is in a scope (a group of records) that the node subscribes
+   * to. A node's configuration depends only on those records, so all other nodes can be skipped.
+   */
+  private boolean isAffected(Subject node) {
+    return changedScopes == null
+        || Stream.of(before, after)
+            .map(view -> view.subscriptions(node))
+            .anyMatch(subscribed ->
+                subscribed.all() || changedScopes.stream().anyMatch(subscribed::covers));
+  }
 
-    /**
-     * Returns the scopes (groups of records) that contain a changed record. Returns null if the
-     * fabric settings or the trusted authorities changed, which may affect every node.
-     */
-    private static @Nullable Set<Scope> changedScopes(View before, View after) {
-        if (!Objects.equals(before.settings(), after.settings())
-                || !before.trust().equals(after.trust())) {
-            return null;
-        }
-        var change = after.since(before);
-        var changedScopes = new HashSet<Scope>();
-        change.changedGrants().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
-        change.changedEndpoints().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
-        change.communities().forEach(name -> changedScopes.add(new Scope.OfCommunity(name)));
-        return changedScopes;
+  /**
+   * Returns the scopes (groups of records) that contain a changed record. Returns null if the
+   * fabric settings or the trusted authorities changed, which may affect every node.
+   */
+  private static @Nullable Set<Scope> changedScopes(View before, View after) {
+    if (!Objects.equals(before.settings(), after.settings())
+        || !before.trust().equals(after.trust())) {
+      return null;
     }
+    var change = after.since(before);
+    var changedScopes = new HashSet<Scope>();
+    change.changedGrants().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+    change.changedEndpoints().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+    change.communities().forEach(name -> changedScopes.add(new Scope.OfCommunity(name)));
+    return changedScopes;
+  }
 
-    private <R extends HostResource> void compare(
-            String part,
-            Plan oldPlan,
-            Plan newPlan,
-            Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> resourcesOf,
-            List<HostResourceChange> changes) {
-        var old = resourcesOf.apply(oldPlan);
-        var now = resourcesOf.apply(newPlan);
-        var keys = now.changedKeys(old);
-        for (var key : keys) {
-            var planned = old.get(key);
-            if (planned != null && !now.containsKey(key)) {
-                changes.add(change(ChangeKind.REMOVE, part, key, planned.reason()));
-            }
-        }
-        for (var key : keys) {
-            var planned = now.get(key);
-            if (planned != null && !old.containsKey(key)) {
-                changes.add(change(ChangeKind.ADD, part, key, planned.reason()));
-            }
-        }
+  private <R extends HostResource> void compare(
+      String part,
+      Plan oldPlan,
+      Plan newPlan,
+      Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> resourcesOf,
+      List<HostResourceChange> changes) {
+    var old = resourcesOf.apply(oldPlan);
+    var now = resourcesOf.apply(newPlan);
+    var keys = now.changedKeys(old);
+    for (var key : keys) {
+      var planned = old.get(key);
+      if (planned != null && !now.containsKey(key)) {
+        changes.add(change(ChangeKind.REMOVE, part, key, planned.reason()));
+      }
     }
+    for (var key : keys) {
+      var planned = now.get(key);
+      if (planned != null && !old.containsKey(key)) {
+        changes.add(change(ChangeKind.ADD, part, key, planned.reason()));
+      }
+    }
+  }
 
-    private HostResourceChange change(
-            ChangeKind action, String part, String key, PlanReason reason) {
-        return new HostResourceChange(
-                action,
-                part,
-                key,
-                reason.rule(),
-                reason.records().stream().map(this::formatRecord).toList());
-    }
+  private HostResourceChange change(ChangeKind action, String part, String key, PlanReason reason) {
+    return new HostResourceChange(
+        action,
+        part,
+        key,
+        reason.rule(),
+        reason.records().stream().map(this::formatRecord).toList());
+  }
 
-    /**
-     * Formats a reference to a record for display, with the node's name in place of its internal
-     * ID. Omits the record's version, which is unknown until the record is published.
-     */
-    private String formatRecord(String record) {
-        int space = record.indexOf(' ');
-        int at = record.lastIndexOf('@');
-        var subject = record.substring(space + 1, at < 0 ? record.length() : at);
-        return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
-    }
+  /**
+   * Formats a reference to a record for display, with the node's name in place of its internal ID.
+   * Omits the record's version, which is unknown until the record is published.
+   */
+  private String formatRecord(String record) {
+    int space = record.indexOf(' ');
+    int at = record.lastIndexOf('@');
+    var subject = record.substring(space + 1, at < 0 ? record.length() : at);
+    return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
+  }
 
-    private static PersistentSortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
-        var routes = new TreeMap<String, PlannedResource<IpResource>>();
-        for (var peer : plan.peers().values()) {
-            peer.routes()
-                    .forEach(route ->
-                            routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
-        }
-        return PersistentSortedMap.copyOf(routes);
+  private static PersistentSortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
+    var routes = new TreeMap<String, PlannedResource<IpResource>>();
+    for (var peer : plan.peers().values()) {
+      peer.routes()
+          .forEach(route -> routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
     }
+    return PersistentSortedMap.copyOf(routes);
+  }
 
-    /**
-     * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs.
-     * Ignores the additional rules that a connector has for relayed traffic.
-     */
-    private void comparePairs(
-            Subject node,
-            SortedMap<String, PlannedResource<FilterResource>> oldPlan,
-            SortedMap<String, PlannedResource<FilterResource>> newPlan) {
-        var own = new TreeSet<Cidr>();
-        for (var grant : new TrustedPayload<?>[] {before.grant(node), after.grant(node)}) {
-            if (grant != null && grant.payload() instanceof NodeGrant payload) {
-                own.addAll(payload.podCidrs());
-            }
-        }
-        oldPlan.forEach((key, planned) -> {
-            if (!newPlan.containsKey(key)) {
-                addPairChange(ChangeKind.REMOVE, planned, own);
-            }
-        });
-        newPlan.forEach((key, planned) -> {
-            if (!oldPlan.containsKey(key)) {
-                addPairChange(ChangeKind.ADD, planned, own);
-            }
-        });
+  /**
+   * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs.
+   * Ignores the additional rules that a connector has for relayed traffic.
+   */
+  private void comparePairs(
+      Subject node,
+      SortedMap<String, PlannedResource<FilterResource>> oldPlan,
+      SortedMap<String, PlannedResource<FilterResource>> newPlan) {
+    var own = new TreeSet<Cidr>();
+    for (var grant : new TrustedPayload<?>[] {before.grant(node), after.grant(node)}) {
+      if (grant != null && grant.payload() instanceof NodeGrant payload) {
+        own.addAll(payload.podCidrs());
+      }
     }
+    oldPlan.forEach((key, planned) -> {
+      if (!newPlan.containsKey(key)) {
+        addPairChange(ChangeKind.REMOVE, planned, own);
+      }
+    });
+    newPlan.forEach((key, planned) -> {
+      if (!oldPlan.containsKey(key)) {
+        addPairChange(ChangeKind.ADD, planned, own);
+      }
+    });
+  }
 
-    private void addPairChange(
-            ChangeKind action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
-        if (!(planned.resource() instanceof AllowedCidrPair(var source, var destination))
-                || !own.contains(source)) {
-            return;
-        }
-        var from = owners.getOrDefault(source, "");
-        var to = owners.getOrDefault(destination, "");
-        boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
-        var change =
-                new AllowedCidrPairChange(
-                        action,
-                        ordered ? from : to,
-                        ordered ? to : from,
-                        (ordered ? source : destination).toString(),
-                        (ordered ? destination : source).toString(),
-                        planned.reason().rule());
-        var key =
-                String.join(" ", change.low(), change.high(), change.lowPods(), change.highPods());
-        pairs.put(key, change);
+  private void addPairChange(
+      ChangeKind action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
+    if (!(planned.resource() instanceof AllowedCidrPair(var source, var destination))
+        || !own.contains(source)) {
+      return;
     }
+    var from = owners.getOrDefault(source, "");
+    var to = owners.getOrDefault(destination, "");
+    boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
+    var change =
+        new AllowedCidrPairChange(
+            action,
+            ordered ? from : to,
+            ordered ? to : from,
+            (ordered ? source : destination).toString(),
+            (ordered ? destination : source).toString(),
+            planned.reason().rule());
+    var key = String.join(" ", change.low(), change.high(), change.lowPods(), change.highPods());
+    pairs.put(key, change);
+  }
 
-    private void comparePeers(String node, Plan oldPlan, Plan newPlan) {
-        var peers = new TreeMap<>(oldPlan.peers());
-        peers.putAll(newPlan.peers());
-        peers.forEach((subject, peer) -> {
-            var newPeer = newPlan.peers().get(subject);
-            var oldPeer = oldPlan.peers().get(subject);
-            if (oldPeer == null || newPeer == null || !isSame(oldPeer, newPeer)) {
-                var action =
-                        oldPeer == null
-                                ? ChangeKind.ADD
-                                : newPeer == null ? ChangeKind.REMOVE : ChangeKind.CHANGE;
-                var ends = new TreeSet<>(List.of(node, peer.name()));
-                tunnels.put(
-                        String.join(" ", ends),
-                        new TunnelChange(action, ends.first(), ends.last(), peer.reason().rule()));
-            }
-        });
-    }
+  private void comparePeers(String node, Plan oldPlan, Plan newPlan) {
+    var peers = new TreeMap<>(oldPlan.peers());
+    peers.putAll(newPlan.peers());
+    peers.forEach((subject, peer) -> {
+      var newPeer = newPlan.peers().get(subject);
+      var oldPeer = oldPlan.peers().get(subject);
+      if (oldPeer == null || newPeer == null || !isSame(oldPeer, newPeer)) {
+        var action =
+            oldPeer == null
+                ? ChangeKind.ADD
+                : newPeer == null ? ChangeKind.REMOVE : ChangeKind.CHANGE;
+        var ends = new TreeSet<>(List.of(node, peer.name()));
+        tunnels.put(
+            String.join(" ", ends),
+            new TunnelChange(action, ends.first(), ends.last(), peer.reason().rule()));
+      }
+    });
+  }
 
-    private static boolean isSame(PeerPlan oldPeer, PeerPlan newPeer) {
-        return oldPeer.via() == newPeer.via()
-                && oldPeer.kind() == newPeer.kind()
-                && Objects.equals(name(oldPeer), name(newPeer));
-    }
+  private static boolean isSame(PeerPlan oldPeer, PeerPlan newPeer) {
+    return oldPeer.via() == newPeer.via()
+        && oldPeer.kind() == newPeer.kind()
+        && Objects.equals(name(oldPeer), name(newPeer));
+  }
 
-    private static String name(PeerPlan peer) {
-        return peer.connection() == null ? "" : peer.connection().name();
-    }
+  private static String name(PeerPlan peer) {
+    return peer.connection() == null ? "" : peer.connection().name();
+  }
 }

@@ -12,27 +12,23 @@ import java.util.List;
  * @param complete false if the change affects too many groups of pods to compare them all
  */
 public record PolicyDiff(List<ConnectionChange> changes, List<String> notes, boolean complete) {
-    public static final PolicyDiff NONE = new PolicyDiff(List.of(), List.of(), true);
+  public static final PolicyDiff NONE = new PolicyDiff(List.of(), List.of(), true);
 
-    public PolicyDiff {
-        changes = List.copyOf(changes);
-        notes = List.copyOf(notes);
-    }
+  public PolicyDiff {
+    changes = List.copyOf(changes);
+    notes = List.copyOf(notes);
+  }
 
-    /**
-     * The connections from each of the clients to each of the servers that become allowed ({@link
-     * ChangeKind#ADD}) or blocked ({@link ChangeKind#REMOVE}). Each client or server is the
-     * description of a group of pods or addresses.
-     */
-    public record ConnectionChange(
-            ChangeKind action,
-            List<String> clients,
-            List<String> servers,
-            String ports,
-            String reason) {
-        public ConnectionChange {
-            clients = List.copyOf(clients);
-            servers = List.copyOf(servers);
-        }
+  /**
+   * The connections from each of the clients to each of the servers that become allowed ({@link
+   * ChangeKind#ADD}) or blocked ({@link ChangeKind#REMOVE}). Each client or server is the
+   * description of a group of pods or addresses.
+   */
+  public record ConnectionChange(
+      ChangeKind action, List<String> clients, List<String> servers, String ports, String reason) {
+    public ConnectionChange {
+      clients = List.copyOf(clients);
+      servers = List.copyOf(servers);
     }
+  }
 }

@@ -14,48 +14,47 @@ import java.util.concurrent.locks.LockSupport;
  * threads.
  */
 final class AuthorityLock implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
-    /**
-     * Lets only one thread of this process use the lock file at a time. The file lock alone cannot
-     * exclude threads: it belongs to the whole process, and is released when any thread closes the
-     * file.
-     */
-    private static final Semaphore THREAD_LOCK = new Semaphore(1, true);
+  /**
+   * Lets only one thread of this process use the lock file at a time. The file lock alone cannot
+   * exclude threads: it belongs to the whole process, and is released when any thread closes the
+   * file.
+   */
+  private static final Semaphore THREAD_LOCK = new Semaphore(1, true);
 
-    private final DirectoryLock fileLock;
+  private final DirectoryLock fileLock;
 
-    private AuthorityLock(DirectoryLock fileLock) {
-        this.fileLock = fileLock;
-    }
+  private AuthorityLock(DirectoryLock fileLock) {
+    this.fileLock = fileLock;
+  }
 
-    static AuthorityLock acquire(Path directory) throws IOException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        THREAD_LOCK.acquireUninterruptibly();
-        try {
-            do {
-                var lock = DirectoryLock.tryAcquire(directory);
-                if (lock != null) {
-                    return new AuthorityLock(lock);
-                }
-                LockSupport.parkNanos(RETRY_DELAY.toNanos());
-            } while (System.nanoTime() - deadline < 0);
-            throw new IOException(
-                    "%s is locked by another enrollment; try again in a minute"
-                            .formatted(directory));
-        } catch (IOException | RuntimeException failed) {
-            THREAD_LOCK.release();
-            throw failed;
+  static AuthorityLock acquire(Path directory) throws IOException {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    THREAD_LOCK.acquireUninterruptibly();
+    try {
+      do {
+        var lock = DirectoryLock.tryAcquire(directory);
+        if (lock != null) {
+          return new AuthorityLock(lock);
         }
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+      } while (System.nanoTime() - deadline < 0);
+      throw new IOException(
+          "%s is locked by another enrollment; try again in a minute".formatted(directory));
+    } catch (IOException | RuntimeException failed) {
+      THREAD_LOCK.release();
+      throw failed;
     }
+  }
 
-    @Override
-    public void close() throws IOException {
-        try {
-            fileLock.close();
-        } finally {
-            THREAD_LOCK.release();
-        }
+  @Override
+  public void close() throws IOException {
+    try {
+      fileLock.close();
+    } finally {
+      THREAD_LOCK.release();
     }
+  }
 }

@@ -13,25 +13,24 @@ import org.jspecify.annotations.Nullable;
  * @param nodeUid the UID of the Node that the token is bound to, or that its pod runs on
  */
 public record BoundServiceAccountToken(String id, Instant issued, String node, String nodeUid) {
-    /** Verifies tokens with Kubernetes. Implementations must be thread-safe. */
-    @FunctionalInterface
-    public interface TokenReviewer {
-        /**
-         * Verifies a token and returns its claims. May block for several seconds.
-         *
-         * @throws io.selvedge.join.JoinRejectedException if the token is not an agent token for
-         *     this fabric; any other failure may be temporary
-         */
-        BoundServiceAccountToken of(String token) throws IOException;
-    }
+  /** Verifies tokens with Kubernetes. Implementations must be thread-safe. */
+  @FunctionalInterface
+  public interface TokenReviewer {
+    /**
+     * Verifies a token and returns its claims. May block for several seconds.
+     *
+     * @throws io.selvedge.join.JoinRejectedException if the token is not an agent token for this
+     *     fabric; any other failure may be temporary
+     */
+    BoundServiceAccountToken of(String token) throws IOException;
+  }
 
-    /** Looks up the current Kubernetes Nodes. Implementations must be thread-safe. */
-    @FunctionalInterface
-    public interface NodeLookup {
-        /**
-         * Returns the UID of a Node, or null if the Node does not exist. May block for several
-         * seconds.
-         */
-        @Nullable String uidOf(String node) throws IOException;
-    }
+  /** Looks up the current Kubernetes Nodes. Implementations must be thread-safe. */
+  @FunctionalInterface
+  public interface NodeLookup {
+    /**
+     * Returns the UID of a Node, or null if the Node does not exist. May block for several seconds.
+     */
+    @Nullable String uidOf(String node) throws IOException;
+  }
 }

@@ -30,134 +30,127 @@ import java.util.function.Supplier;
  * renewal is retried in a later round. Not thread-safe; blocks while it waits for nodes.
  */
 public final class CertificateRenewer {
-    /**
-     * The maximum number of renewals per round. Each renewal costs several signature operations on
-     * both nodes.
-     */
-    private static final int MAX_RENEWALS_PER_ROUND = 32;
+  /**
+   * The maximum number of renewals per round. Each renewal costs several signature operations on
+   * both nodes.
+   */
+  private static final int MAX_RENEWALS_PER_ROUND = 32;
 
-    private final AuthorityDirectory authority;
-    private final CaRollover rollover;
-    private final CertificateLifetime lifetime;
-    private final NodeAuthority.RenewalSender sender;
-    private final Path enrollmentDir;
-    private final Map<RecordPublicKey, Instant> expiries = new HashMap<>();
-    private boolean caVerified;
+  private final AuthorityDirectory authority;
+  private final CaRollover rollover;
+  private final CertificateLifetime lifetime;
+  private final NodeAuthority.RenewalSender sender;
+  private final Path enrollmentDir;
+  private final Map<RecordPublicKey, Instant> expiries = new HashMap<>();
+  private boolean caVerified;
 
-    /**
-     * Creates a renewer.
-     *
-     * @param enrollmentDir the enrollment directory of the local node
-     */
-    public CertificateRenewer(
-            AuthorityDirectory authority,
-            CertificateLifetime lifetime,
-            NodeAuthority.RenewalSender sender,
-            Path enrollmentDir) {
-        this.authority = authority;
-        this.rollover = new CaRollover(authority);
-        this.lifetime = lifetime;
-        this.sender = sender;
-        this.enrollmentDir = enrollmentDir;
+  /**
+   * Creates a renewer.
+   *
+   * @param enrollmentDir the enrollment directory of the local node
+   */
+  public CertificateRenewer(
+      AuthorityDirectory authority,
+      CertificateLifetime lifetime,
+      NodeAuthority.RenewalSender sender,
+      Path enrollmentDir) {
+    this.authority = authority;
+    this.rollover = new CaRollover(authority);
+    this.lifetime = lifetime;
+    this.sender = sender;
+    this.enrollmentDir = enrollmentDir;
+  }
+
+  /**
+   * Renews the due certificates of reachable nodes, and advances a CA rollover if all nodes have
+   * completed its current step.
+   *
+   * @param granted supplies the current grants of all nodes in the fabric
+   * @return the responses of the nodes that rejected their renewal, by node name
+   */
+  public SortedMap<String, String> renewDue(
+      Supplier<List<NodeGrant>> granted, Predicate<String> isReachable, Instant now)
+      throws IOException {
+    rollover.promoteNewCa();
+    var step = rollover.step();
+    var due = new ArrayList<NodeGrant>();
+    for (var node : granted.get()) {
+      if (isReachable.test(node.name())
+          && (rollover.waitsFor(node, step)
+              || lifetime.isRenewalDue(expiry(node), node.recordKey().hashCode(), now))) {
+        due.add(node);
+      }
     }
-
-    /**
-     * Renews the due certificates of reachable nodes, and advances a CA rollover if all nodes have
-     * completed its current step.
-     *
-     * @param granted supplies the current grants of all nodes in the fabric
-     * @return the responses of the nodes that rejected their renewal, by node name
-     */
-    public SortedMap<String, String> renewDue(
-            Supplier<List<NodeGrant>> granted, Predicate<String> isReachable, Instant now)
-            throws IOException {
-        rollover.promoteNewCa();
-        var step = rollover.step();
-        var due = new ArrayList<NodeGrant>();
-        for (var node : granted.get()) {
-            if (isReachable.test(node.name())
-                    && (rollover.waitsFor(node, step)
-                            || lifetime.isRenewalDue(
-                                    expiry(node), node.recordKey().hashCode(), now))) {
-                due.add(node);
-            }
-        }
-        if (!caVerified || !due.isEmpty()) {
-            rollover.requireTrustedBy(enrollmentDir);
-            caVerified = true;
-        }
-        Collections.shuffle(due); // A round renews a limited number of nodes. Shuffle, so that the
-        // same unresponsive nodes do not fill every round.
-        var rejections =
-                due.isEmpty()
-                        ? new TreeMap<String, String>()
-                        : renew(
-                                due.subList(0, Math.min(due.size(), MAX_RENEWALS_PER_ROUND)),
-                                step,
-                                now);
-        if (step != CaRollover.RolloverStep.NONE) {
-            var all = granted.get();
-            if (!all.isEmpty() && all.stream().noneMatch(node -> rollover.waitsFor(node, step))) {
-                rollover.advance();
-            }
-        }
-        return rejections;
+    if (!caVerified || !due.isEmpty()) {
+      rollover.requireTrustedBy(enrollmentDir);
+      caVerified = true;
     }
-
-    private record PendingRenewal(
-            NodeGrant node,
-            X509Certificate certificate,
-            String receipt,
-            CompletableFuture<String> answer) {}
-
-    private SortedMap<String, String> renew(
-            List<NodeGrant> nodes, CaRollover.RolloverStep step, Instant now) throws IOException {
-        var trusted = rollover.trusted();
-
-        var all = new ArrayList<PendingRenewal>();
-        for (var node : nodes) {
-            var certificate =
-                    authority.issue(
-                            node, new CertificateAuthority.Validity(now, lifetime.expiryFrom(now)));
-            var line =
-                    new CertificateRenewal(certificate, trusted)
-                            .line(authority.signer(), authority.issuer());
-            all.add(
-                    new PendingRenewal(
-                            node,
-                            certificate,
-                            CertificateRenewal.receipt(line),
-                            sender.deliver(node.fabricAddress(), line)
-                                    .exceptionally(_ -> "")
-                                    .toCompletableFuture()));
-        }
-        var rejections = new TreeMap<String, String>();
-        for (var sent : all) {
-            var answer = sent.answer().join();
-            if (answer.equals(sent.receipt())) {
-                authority.saveCertificate(sent.node().name(), sent.certificate());
-                expiries.remove(sent.node().recordKey());
-                rollover.markCompleted(sent.node(), step);
-            } else if (!answer.isEmpty()) {
-                rejections.put(
-                        sent.node().name(), "%.200s".formatted(answer).replaceAll("[^ -~]", "?"));
-            }
-        }
-        return rejections;
+    Collections.shuffle(due); // A round renews a limited number of nodes. Shuffle, so that the
+    // same unresponsive nodes do not fill every round.
+    var rejections =
+        due.isEmpty()
+            ? new TreeMap<String, String>()
+            : renew(due.subList(0, Math.min(due.size(), MAX_RENEWALS_PER_ROUND)), step, now);
+    if (step != CaRollover.RolloverStep.NONE) {
+      var all = granted.get();
+      if (!all.isEmpty() && all.stream().noneMatch(node -> rollover.waitsFor(node, step))) {
+        rollover.advance();
+      }
     }
+    return rejections;
+  }
 
-    private Instant expiry(NodeGrant node) throws IOException {
-        var expiry = expiries.get(node.recordKey());
-        if (expiry == null) {
-            expiry =
-                    authority
-                            .certificateOf(node.name())
-                            .filter(stored ->
-                                    IkeKeys.ikeKey(stored.getPublicKey()).equals(node.ikeKey()))
-                            .map(stored -> stored.getNotAfter().toInstant())
-                            .orElse(Certificates.NO_EXPIRY);
-            expiries.put(node.recordKey(), expiry);
-        }
-        return expiry;
+  private record PendingRenewal(
+      NodeGrant node,
+      X509Certificate certificate,
+      String receipt,
+      CompletableFuture<String> answer) {}
+
+  private SortedMap<String, String> renew(
+      List<NodeGrant> nodes, CaRollover.RolloverStep step, Instant now) throws IOException {
+    var trusted = rollover.trusted();
+
+    var all = new ArrayList<PendingRenewal>();
+    for (var node : nodes) {
+      var certificate =
+          authority.issue(node, new CertificateAuthority.Validity(now, lifetime.expiryFrom(now)));
+      var line =
+          new CertificateRenewal(certificate, trusted).line(authority.signer(), authority.issuer());
+      all.add(
+          new PendingRenewal(
+              node,
+              certificate,
+              CertificateRenewal.receipt(line),
+              sender
+                  .deliver(node.fabricAddress(), line)
+                  .exceptionally(_ -> "")
+                  .toCompletableFuture()));
     }
+    var rejections = new TreeMap<String, String>();
+    for (var sent : all) {
+      var answer = sent.answer().join();
+      if (answer.equals(sent.receipt())) {
+        authority.saveCertificate(sent.node().name(), sent.certificate());
+        expiries.remove(sent.node().recordKey());
+        rollover.markCompleted(sent.node(), step);
+      } else if (!answer.isEmpty()) {
+        rejections.put(sent.node().name(), "%.200s".formatted(answer).replaceAll("[^ -~]", "?"));
+      }
+    }
+    return rejections;
+  }
+
+  private Instant expiry(NodeGrant node) throws IOException {
+    var expiry = expiries.get(node.recordKey());
+    if (expiry == null) {
+      expiry =
+          authority
+              .certificateOf(node.name())
+              .filter(stored -> IkeKeys.ikeKey(stored.getPublicKey()).equals(node.ikeKey()))
+              .map(stored -> stored.getNotAfter().toInstant())
+              .orElse(Certificates.NO_EXPIRY);
+      expiries.put(node.recordKey(), expiry);
+    }
+    return expiry;
+  }
 }

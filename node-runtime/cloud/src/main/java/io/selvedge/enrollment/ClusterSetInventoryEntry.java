@@ -26,67 +26,65 @@ import org.jspecify.annotations.Nullable;
  * @param problem the reason why the cluster is not joined or not trusted, with the fix; or empty
  */
 public record ClusterSetInventoryEntry(
-        String name,
-        boolean isSelf,
-        boolean isHost,
-        Stage stage,
-        RemoteClusterRoutes.@Nullable State route,
-        SortedSet<Cidr> podCidrs,
-        List<TranslatedPrefix> translations,
-        SortedSet<Cidr> unroutedCidrs,
-        String zone,
-        String region,
-        SortedSet<String> communities,
-        @Nullable Instant tokenExpiresAt,
-        String problem) {
+    String name,
+    boolean isSelf,
+    boolean isHost,
+    Stage stage,
+    RemoteClusterRoutes.@Nullable State route,
+    SortedSet<Cidr> podCidrs,
+    List<TranslatedPrefix> translations,
+    SortedSet<Cidr> unroutedCidrs,
+    String zone,
+    String region,
+    SortedSet<String> communities,
+    @Nullable Instant tokenExpiresAt,
+    String problem) {
 
-    /** The progress of a cluster towards membership. */
-    public enum Stage {
-        /** This cluster is in no cluster set. */
-        STANDALONE,
-        /** A Cluster object exists, but no valid token. */
-        DECLARED,
-        INVITED,
-        /** The last attempt to join was rejected or did not reach the host. */
-        FAILED,
-        /** The join is stored, but the cluster is not trusted yet or is no longer trusted. */
-        PENDING,
-        JOINED,
-        LEFT,
-        REMOVED;
+  /** The progress of a cluster towards membership. */
+  public enum Stage {
+    /** This cluster is in no cluster set. */
+    STANDALONE,
+    /** A Cluster object exists, but no valid token. */
+    DECLARED,
+    INVITED,
+    /** The last attempt to join was rejected or did not reach the host. */
+    FAILED,
+    /** The join is stored, but the cluster is not trusted yet or is no longer trusted. */
+    PENDING,
+    JOINED,
+    LEFT,
+    REMOVED;
 
-        @Override
-        public String toString() {
-            return EnumNames.lower(this);
-        }
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
     }
+  }
 
-    /** Returns the notes about the cluster's translated and unrouted CIDRs, or an empty string. */
-    public String addressNote() {
-        return Stream.of(TranslatedPrefix.describe(translations), unroutedNote())
-                .filter(note -> !note.isEmpty())
-                .collect(Collectors.joining("; "));
-    }
+  /** Returns the notes about the cluster's translated and unrouted CIDRs, or an empty string. */
+  public String addressNote() {
+    return Stream.of(TranslatedPrefix.describe(translations), unroutedNote())
+        .filter(note -> !note.isEmpty())
+        .collect(Collectors.joining("; "));
+  }
 
-    /** Returns a sentence about the {@link #unroutedCidrs}, or an empty string. */
-    public String unroutedNote() {
-        return unroutedCidrs.isEmpty()
-                ? ""
-                : "%s in spec.cidrs is not routed, because only pod CIDRs are; use global services instead of ClusterIPs"
-                        .formatted(unroutedCidrs);
-    }
+  /** Returns a sentence about the {@link #unroutedCidrs}, or an empty string. */
+  public String unroutedNote() {
+    return unroutedCidrs.isEmpty()
+        ? ""
+        : "%s in spec.cidrs is not routed, because only pod CIDRs are; use global services instead of ClusterIPs"
+            .formatted(unroutedCidrs);
+  }
 
-    /**
-     * Returns advice if this is the host of this cluster and is unreachable, or an empty string.
-     */
-    public String unreachableHostNote() {
-        return isHost && route == RemoteClusterRoutes.State.DOWN
-                ? "no connector reaches the host; run 'selvedge doctor', and "
-                        + ClusterSetView.MISSED_REMOVAL_FIX
-                : "";
-    }
+  /** Returns advice if this is the host of this cluster and is unreachable, or an empty string. */
+  public String unreachableHostNote() {
+    return isHost && route == RemoteClusterRoutes.State.DOWN
+        ? "no connector reaches the host; run 'selvedge doctor', and "
+            + ClusterSetView.MISSED_REMOVAL_FIX
+        : "";
+  }
 
-    public boolean isConnected() {
-        return stage == Stage.JOINED && route != null && route != RemoteClusterRoutes.State.DOWN;
-    }
+  public boolean isConnected() {
+    return stage == Stage.JOINED && route != null && route != RemoteClusterRoutes.State.DOWN;
+  }
 }

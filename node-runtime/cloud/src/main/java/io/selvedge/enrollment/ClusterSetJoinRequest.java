@@ -37,142 +37,133 @@ import java.util.stream.Stream;
  *     identity. A profile is public, so it alone does not prove who sent the request.
  */
 record ClusterSetJoinRequest(
-        MemberClusterRanges ranges,
-        RemoteCidrLimits limits,
-        Bytes secret,
-        RecordPublicKey root,
-        SignedRecord profile,
-        Bytes proof) {
+    MemberClusterRanges ranges,
+    RemoteCidrLimits limits,
+    Bytes secret,
+    RecordPublicKey root,
+    SignedRecord profile,
+    Bytes proof) {
 
-    /** The maximum size of a request in bytes, which allows for the largest profile. */
-    static final int SIZE_MAX = 64 * 1024;
+  /** The maximum size of a request in bytes, which allows for the largest profile. */
+  static final int SIZE_MAX = 64 * 1024;
 
-    private static final int MAX_CIDRS = 256;
-    private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
+  private static final int MAX_CIDRS = 256;
+  private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
 
-    ClusterSetJoinRequest {
-        requireName(ranges.name());
-        if (ranges.podCidrs().isEmpty()
-                || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
-            throw new IllegalArgumentException(
-                    "a cluster needs a pod CIDR, and can have at most %d CIDRs"
-                            .formatted(MAX_CIDRS));
-        }
-        if (ranges.podCidrs().size() > ClusterSetAdmission.MAX_POD_CIDRS) {
-            throw new IllegalArgumentException(
-                    "cluster %s has %d pod CIDRs, but the limit in a cluster set is %d: use fewer, larger cluster CIDRs"
-                            .formatted(
-                                    ranges.name(),
-                                    ranges.podCidrs().size(),
-                                    ClusterSetAdmission.MAX_POD_CIDRS));
-        }
+  ClusterSetJoinRequest {
+    requireName(ranges.name());
+    if (ranges.podCidrs().isEmpty()
+        || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
+      throw new IllegalArgumentException(
+          "a cluster needs a pod CIDR, and can have at most %d CIDRs".formatted(MAX_CIDRS));
     }
-
-    /** Throws unless the text is a valid cluster name, which also makes it safe as a file name. */
-    static void requireName(String name) {
-        if (!NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException(
-                    "invalid cluster name: use at most 63 lower-case letters, digits and hyphens, such as shanghai");
-        }
+    if (ranges.podCidrs().size() > ClusterSetAdmission.MAX_POD_CIDRS) {
+      throw new IllegalArgumentException(
+          "cluster %s has %d pod CIDRs, but the limit in a cluster set is %d: use fewer, larger cluster CIDRs"
+              .formatted(
+                  ranges.name(), ranges.podCidrs().size(), ClusterSetAdmission.MAX_POD_CIDRS));
     }
+  }
 
-    static ClusterSetJoinRequest sign(
-            ClusterSetToken token,
-            MemberClusterRanges ranges,
-            RemoteCidrLimits limits,
-            RecordPublicKey root,
-            SignedRecord profile,
-            Signer authority) {
-        var secret = token.invitation().secret();
-        var unsigned =
-                new ClusterSetJoinRequest(
-                        ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
-        var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
-        return new ClusterSetJoinRequest(ranges, limits, secret, root, profile, proof);
+  /** Throws unless the text is a valid cluster name, which also makes it safe as a file name. */
+  static void requireName(String name) {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "invalid cluster name: use at most 63 lower-case letters, digits and hyphens, such as"
+              + " shanghai");
     }
+  }
 
-    /** Parses the format of {@link #text}, or throws {@link IllegalArgumentException}. */
-    static ClusterSetJoinRequest parse(String text) {
-        var fields = NameValueLines.parse(text);
-        try {
-            return new ClusterSetJoinRequest(
-                    new MemberClusterRanges(
-                            fields.text("cluster"),
-                            cidrs(fields.text("pods")),
-                            cidrs(fields.text("reserved"))),
-                    new RemoteCidrLimits(
-                            fields.text("cluster"),
-                            cidrs(fields.text("allowed")),
-                            cidrs(fields.text("local"))),
-                    fields.bytes("secret"),
-                    fields.recordKey("root"),
-                    SignedRecord.parse(fields.bytes("profile")),
-                    fields.bytes("proof"));
-        } catch (MalformedRecordException malformed) {
-            throw new IllegalArgumentException(
-                    "the profile is malformed: " + malformed.getMessage(), malformed);
-        }
-    }
+  static ClusterSetJoinRequest sign(
+      ClusterSetToken token,
+      MemberClusterRanges ranges,
+      RemoteCidrLimits limits,
+      RecordPublicKey root,
+      SignedRecord profile,
+      Signer authority) {
+    var secret = token.invitation().secret();
+    var unsigned =
+        new ClusterSetJoinRequest(ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
+    var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
+    return new ClusterSetJoinRequest(ranges, limits, secret, root, profile, proof);
+  }
 
-    String cluster() {
-        return ranges.name();
+  /** Parses the format of {@link #text}, or throws {@link IllegalArgumentException}. */
+  static ClusterSetJoinRequest parse(String text) {
+    var fields = NameValueLines.parse(text);
+    try {
+      return new ClusterSetJoinRequest(
+          new MemberClusterRanges(
+              fields.text("cluster"), cidrs(fields.text("pods")), cidrs(fields.text("reserved"))),
+          new RemoteCidrLimits(
+              fields.text("cluster"), cidrs(fields.text("allowed")), cidrs(fields.text("local"))),
+          fields.bytes("secret"),
+          fields.recordKey("root"),
+          SignedRecord.parse(fields.bytes("profile")),
+          fields.bytes("proof"));
+    } catch (MalformedRecordException malformed) {
+      throw new IllegalArgumentException(
+          "the profile is malformed: " + malformed.getMessage(), malformed);
     }
+  }
 
-    String text() {
-        return signedFields().with("proof", proof).text();
-    }
+  String cluster() {
+    return ranges.name();
+  }
 
-    /**
-     * Returns the profile after checking that an authority under {@link #root} signed both the
-     * profile and this request, for this host.
-     */
-    MemberClusterProfile verify(String host, RecordPublicKey hostRoot)
-            throws JoinRejectedException {
-        var verifier = new RecordVerifier();
-        var header = profile.header();
-        if (verifier.verify(header.writer(), signingInput(host, hostRoot), proof)
-                && verifier.test(profile)
-                && header.subject().equals(MemberClusterProfile.subject(cluster()))
-                && profile.scope().equals(new Scope.OfMemberCluster(cluster()))
-                && profile.decodePayload() instanceof MemberClusterProfile content
-                && !content.left()
-                && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
-                        .trust()
-                        .isActiveAuthority(header.writer())) {
-            return content;
-        }
-        throw new JoinRejectedException(
-                ("the request was not signed for this token by a trusted authority of cluster %s; copy the"
-                                + " token again, and use it on the cloud node that reads that cluster's manifests")
-                        .formatted(cluster()));
-    }
+  String text() {
+    return signedFields().with("proof", proof).text();
+  }
 
-    private Bytes signingInput(String host, RecordPublicKey hostRoot) {
-        var fields = signedFields().with("host", host).with("host-root", hostRoot.bytes());
-        return Bytes.of(
-                ("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
+  /**
+   * Returns the profile after checking that an authority under {@link #root} signed both the
+   * profile and this request, for this host.
+   */
+  MemberClusterProfile verify(String host, RecordPublicKey hostRoot) throws JoinRejectedException {
+    var verifier = new RecordVerifier();
+    var header = profile.header();
+    if (verifier.verify(header.writer(), signingInput(host, hostRoot), proof)
+        && verifier.test(profile)
+        && header.subject().equals(MemberClusterProfile.subject(cluster()))
+        && profile.scope().equals(new Scope.OfMemberCluster(cluster()))
+        && profile.decodePayload() instanceof MemberClusterProfile content
+        && !content.left()
+        && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
+            .trust()
+            .isActiveAuthority(header.writer())) {
+      return content;
     }
+    throw new JoinRejectedException(
+        ("the request was not signed for this token by a trusted authority of cluster %s; copy the"
+                + " token again, and use it on the cloud node that reads that cluster's manifests")
+            .formatted(cluster()));
+  }
 
-    private NameValueLines signedFields() {
-        return NameValueLines.empty()
-                .with("cluster", cluster())
-                .with("pods", Texts.join(",", ranges.podCidrs()))
-                .with("reserved", Texts.join(",", ranges.reservedCidrs()))
-                .with("allowed", Texts.join(",", limits.allowed()))
-                .with("local", Texts.join(",", limits.local()))
-                .with("secret", secret)
-                .with("root", root.bytes())
-                .with("profile", profile.bytes());
-    }
+  private Bytes signingInput(String host, RecordPublicKey hostRoot) {
+    var fields = signedFields().with("host", host).with("host-root", hostRoot.bytes());
+    return Bytes.of(("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
+  }
 
-    private static SortedSet<Cidr> cidrs(String text) {
-        return Stream.of(text.split(",", -1))
-                .map(Cidr::parse)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
+  private NameValueLines signedFields() {
+    return NameValueLines.empty()
+        .with("cluster", cluster())
+        .with("pods", Texts.join(",", ranges.podCidrs()))
+        .with("reserved", Texts.join(",", ranges.reservedCidrs()))
+        .with("allowed", Texts.join(",", limits.allowed()))
+        .with("local", Texts.join(",", limits.local()))
+        .with("secret", secret)
+        .with("root", root.bytes())
+        .with("profile", profile.bytes());
+  }
 
-    @Override
-    public String toString() {
-        return "ClusterSetJoinRequest[%s, %s]".formatted(cluster(), root);
-    }
+  private static SortedSet<Cidr> cidrs(String text) {
+    return Stream.of(text.split(",", -1))
+        .map(Cidr::parse)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  @Override
+  public String toString() {
+    return "ClusterSetJoinRequest[%s, %s]".formatted(cluster(), root);
+  }
 }

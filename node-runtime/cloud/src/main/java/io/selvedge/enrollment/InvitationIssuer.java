@@ -31,177 +31,168 @@ import javax.crypto.spec.SecretKeySpec;
  * @param serverKey the public key with which the join listener authenticates itself
  */
 public record InvitationIssuer(
-        NodeEnrollment enrollment, List<String> joinAddresses, IkeKey serverKey) {
-    private static final int SECRET_BYTES = 16;
-    private static final int MAX_RELAY_ADDRESSES = 8;
+    NodeEnrollment enrollment, List<String> joinAddresses, IkeKey serverKey) {
+  private static final int SECRET_BYTES = 16;
+  private static final int MAX_RELAY_ADDRESSES = 8;
 
-    /**
-     * The maximum validity of an invitation. It is limited because anyone who obtains a valid
-     * invitation can join as that node.
-     */
-    private static final Duration MAX_VALIDITY = Duration.ofDays(30);
+  /**
+   * The maximum validity of an invitation. It is limited because anyone who obtains a valid
+   * invitation can join as that node.
+   */
+  private static final Duration MAX_VALIDITY = Duration.ofDays(30);
 
-    /**
-     * The validity of an automatically created invitation. A new invitation replaces it when it
-     * expires.
-     */
-    private static final Duration AUTO_VALIDITY = Duration.ofDays(1);
+  /**
+   * The validity of an automatically created invitation. A new invitation replaces it when it
+   * expires.
+   */
+  private static final Duration AUTO_VALIDITY = Duration.ofDays(1);
 
-    public InvitationIssuer {
-        joinAddresses = List.copyOf(joinAddresses);
+  public InvitationIssuer {
+    joinAddresses = List.copyOf(joinAddresses);
+  }
+
+  /** Throws if {@link #invite} would reject the same arguments. */
+  public void requireInvitable(String node, Duration validity, Instant now) throws IOException {
+    if (validity.compareTo(MAX_VALIDITY) > 0) {
+      throw new IllegalArgumentException(
+          ("an invitation can be valid for at most %d days, because anyone"
+                  + " who obtains it can join as the node")
+              .formatted(MAX_VALIDITY.toDays()));
     }
-
-    /** Throws if {@link #invite} would reject the same arguments. */
-    public void requireInvitable(String node, Duration validity, Instant now) throws IOException {
-        if (validity.compareTo(MAX_VALIDITY) > 0) {
-            throw new IllegalArgumentException(
-                    ("an invitation can be valid for at most %d days, because anyone"
-                                    + " who obtains it can join as the node")
-                            .formatted(MAX_VALIDITY.toDays()));
-        }
-        var authority = enrollment.authority();
-        enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
-        if (new RegistrationStore(authority.registrations()).of(node).validKeys() != null) {
-            throw new IOException(
-                    authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
-                            ? ("%s has already used its invitation, but has not"
-                                            + " confirmed that it finished joining; run the same 'selvedge join' command on its host again")
-                                    .formatted(node)
-                            : ("%s is already enrolled; to let it join again, first"
-                                            + " run 'selvedge revoke %s'")
-                                    .formatted(node, node));
-        }
+    var authority = enrollment.authority();
+    enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
+    if (new RegistrationStore(authority.registrations()).of(node).validKeys() != null) {
+      throw new IOException(
+          authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
+              ? ("%s has already used its invitation, but has not confirmed that it finished"
+                      + " joining; run the same 'selvedge join' command on its host again")
+                  .formatted(node)
+              : ("%s is already enrolled; to let it join again, first"
+                      + " run 'selvedge revoke %s'")
+                  .formatted(node, node));
     }
+  }
 
-    /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
-    public Invitation invite(String node, Duration validity, Instant now) throws IOException {
-        requireInvitable(node, validity, now);
-        var authority = enrollment.authority();
-        var random = new byte[SECRET_BYTES];
-        new SecureRandom().nextBytes(random);
-        var secret = Bytes.of(random);
-        var until = Instant.ofEpochSecond(now.plus(validity).getEpochSecond());
-        authority.invitations().put(InvitationState.of(node, secret, until));
-        return endpoint().invitationFor(node, until, secret);
-    }
+  /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
+  public Invitation invite(String node, Duration validity, Instant now) throws IOException {
+    requireInvitable(node, validity, now);
+    var authority = enrollment.authority();
+    var random = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(random);
+    var secret = Bytes.of(random);
+    var until = Instant.ofEpochSecond(now.plus(validity).getEpochSecond());
+    authority.invitations().put(InvitationState.of(node, secret, until));
+    return endpoint().invitationFor(node, until, secret);
+  }
 
-    /**
-     * Returns invitations for those of the given nodes that have not joined yet, creating them as
-     * needed. The same invitations are returned until they expire, even after a restart. Skips
-     * nodes that an operator invited manually, and revoked nodes until {@link #readmit} is called.
-     */
-    public List<Invitation> ensureInvited(Collection<String> nodes, Instant now)
-            throws IOException {
-        var authority = enrollment.authority();
-        var endpoint = endpoint();
-        var key = authority.keyPem();
-        var invitations = new ArrayList<Invitation>();
-        for (var node : nodes) {
-            if (needsInvitation(node, now)) {
-                try (var _ = authority.lock()) {
-                    if (needsInvitation(node, now)) {
-                        var until = now.plus(AUTO_VALIDITY).truncatedTo(ChronoUnit.SECONDS);
-                        authority
-                                .invitations()
-                                .put(InvitationState.of(node, secret(key, node, until), until));
-                    }
-                }
-            }
-            authority
-                    .invitations()
-                    .of(node)
-                    .filter(it ->
-                            it.isPending(now) && it.matchesSecret(secret(key, node, it.until())))
-                    .ifPresent(it ->
-                            invitations.add(
-                                    endpoint.invitationFor(
-                                            node, it.until(), secret(key, node, it.until()))));
-        }
-        return invitations;
-    }
-
-    private boolean needsInvitation(String node, Instant now) throws IOException {
-        var authority = enrollment.authority();
-        var registered = new RegistrationStore(authority.registrations()).of(node);
-        return registered.validKeys() == null
-                && TokenReusePolicy.read(authority, node).admits(registered.revoked())
-                && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
-    }
-
-    /**
-     * Derives an invitation's secret from the authority's key, so that the secret does not have to
-     * be stored.
-     */
-    private static Bytes secret(String key, String node, Instant until) {
-        try {
-            var mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
-            return Bytes.of(
-                    mac.doFinal(
-                            "invitation %s %s"
-                                    .formatted(node, until)
-                                    .getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("HmacSHA256 is not available in this JVM", impossible);
-        }
-    }
-
-    /** Allows a revoked node to join again with tokens that are issued from now on. */
-    public void readmit(String node, Instant now) throws IOException {
-        var authority = enrollment.authority();
-        enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
+  /**
+   * Returns invitations for those of the given nodes that have not joined yet, creating them as
+   * needed. The same invitations are returned until they expire, even after a restart. Skips nodes
+   * that an operator invited manually, and revoked nodes until {@link #readmit} is called.
+   */
+  public List<Invitation> ensureInvited(Collection<String> nodes, Instant now) throws IOException {
+    var authority = enrollment.authority();
+    var endpoint = endpoint();
+    var key = authority.keyPem();
+    var invitations = new ArrayList<Invitation>();
+    for (var node : nodes) {
+      if (needsInvitation(node, now)) {
         try (var _ = authority.lock()) {
-            var revoked = new RegistrationStore(authority.registrations()).of(node).revoked();
-            new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked)
-                    .write(authority, node);
+          if (needsInvitation(node, now)) {
+            var until = now.plus(AUTO_VALIDITY).truncatedTo(ChronoUnit.SECONDS);
+            authority.invitations().put(InvitationState.of(node, secret(key, node, until), until));
+          }
         }
+      }
+      authority
+          .invitations()
+          .of(node)
+          .filter(it -> it.isPending(now) && it.matchesSecret(secret(key, node, it.until())))
+          .ifPresent(it ->
+              invitations.add(
+                  endpoint.invitationFor(node, it.until(), secret(key, node, it.until()))));
     }
+    return invitations;
+  }
 
-    /**
-     * Returns the addresses and fingerprints that a host needs in order to join. They contain no
-     * secret.
-     */
-    public JoinServerInfo endpoint() throws IOException {
-        var authority = enrollment.authority();
-        return new JoinServerInfo(
-                authority.fabric(),
-                joinAddresses,
-                Invitation.fingerprint(serverKey),
-                authority.root(),
-                authority.signer().key(),
-                authority.caFingerprint());
-    }
+  private boolean needsInvitation(String node, Instant now) throws IOException {
+    var authority = enrollment.authority();
+    var registered = new RegistrationStore(authority.registrations()).of(node);
+    return registered.validKeys() == null
+        && TokenReusePolicy.read(authority, node).admits(registered.revoked())
+        && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
+  }
 
-    /**
-     * Returns the public addresses at which hosts reach the join port of an authority node. If no
-     * connector runs the authority, these are the connectors' addresses, because the connectors
-     * forward the port.
-     */
-    public static List<String> hosts(String node, Intent intent) {
-        var connectors = intent.fabric().connectors();
-        if (!connectors.isEmpty()
-                && connectors.keySet().stream()
-                        .map(name -> intent.nodes().get(name))
-                        .allMatch(each -> each != null && each.roles().contains(Role.AGENT))) {
-            return connectors.values().stream()
-                    .flatMap(List::stream)
-                    .limit(MAX_RELAY_ADDRESSES)
-                    .map(InvitationIssuer::host)
-                    .toList();
-        }
-        var declared = intent.nodes().get(node);
-        return intent
-                .fabric()
-                .connectors()
-                .getOrDefault(node, declared == null ? List.of() : declared.publicAddresses())
-                .stream()
-                .map(InvitationIssuer::host)
-                .toList();
+  /**
+   * Derives an invitation's secret from the authority's key, so that the secret does not have to be
+   * stored.
+   */
+  private static Bytes secret(String key, String node, Instant until) {
+    try {
+      var mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
+      return Bytes.of(
+          mac.doFinal("invitation %s %s".formatted(node, until).getBytes(StandardCharsets.UTF_8)));
+    } catch (GeneralSecurityException impossible) {
+      throw new IllegalStateException("HmacSHA256 is not available in this JVM", impossible);
     }
+  }
 
-    /** Formats an address for use in {@code host:port}, with brackets around an IPv6 address. */
-    public static String host(IpAddress address) {
-        var text = address.toString();
-        return text.contains(":") ? "[" + text + "]" : text;
+  /** Allows a revoked node to join again with tokens that are issued from now on. */
+  public void readmit(String node, Instant now) throws IOException {
+    var authority = enrollment.authority();
+    enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
+    try (var _ = authority.lock()) {
+      var revoked = new RegistrationStore(authority.registrations()).of(node).revoked();
+      new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
     }
+  }
+
+  /**
+   * Returns the addresses and fingerprints that a host needs in order to join. They contain no
+   * secret.
+   */
+  public JoinServerInfo endpoint() throws IOException {
+    var authority = enrollment.authority();
+    return new JoinServerInfo(
+        authority.fabric(),
+        joinAddresses,
+        Invitation.fingerprint(serverKey),
+        authority.root(),
+        authority.signer().key(),
+        authority.caFingerprint());
+  }
+
+  /**
+   * Returns the public addresses at which hosts reach the join port of an authority node. If no
+   * connector runs the authority, these are the connectors' addresses, because the connectors
+   * forward the port.
+   */
+  public static List<String> hosts(String node, Intent intent) {
+    var connectors = intent.fabric().connectors();
+    if (!connectors.isEmpty()
+        && connectors.keySet().stream()
+            .map(name -> intent.nodes().get(name))
+            .allMatch(each -> each != null && each.roles().contains(Role.AGENT))) {
+      return connectors.values().stream()
+          .flatMap(List::stream)
+          .limit(MAX_RELAY_ADDRESSES)
+          .map(InvitationIssuer::host)
+          .toList();
+    }
+    var declared = intent.nodes().get(node);
+    return intent
+        .fabric()
+        .connectors()
+        .getOrDefault(node, declared == null ? List.of() : declared.publicAddresses())
+        .stream()
+        .map(InvitationIssuer::host)
+        .toList();
+  }
+
+  /** Formats an address for use in {@code host:port}, with brackets around an IPv6 address. */
+  public static String host(IpAddress address) {
+    var text = address.toString();
+    return text.contains(":") ? "[" + text + "]" : text;
+  }
 }

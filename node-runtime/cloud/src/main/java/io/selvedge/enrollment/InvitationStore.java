@@ -21,71 +21,71 @@ import org.jspecify.annotations.Nullable;
  * node.
  */
 public record InvitationStore(Path directory) {
-    private static final String SUFFIX = ".invitation";
+  private static final String SUFFIX = ".invitation";
 
-    public Optional<InvitationState> of(String node) throws IOException {
-        var file = file(node);
-        try {
-            return Optional.of(
-                    InvitationState.parse(node, SecretFile.text(file, SecretFile.MAX_KEY_BYTES)));
-        } catch (NoSuchFileException none) {
-            return Optional.empty(); // Another process may delete the invitation at any time.
-        } catch (IllegalArgumentException damaged) {
-            throw new IOException(
-                    "%s is corrupt (%s); remove the file and invite %s again"
-                            .formatted(file, damaged.getMessage(), node),
-                    damaged);
+  public Optional<InvitationState> of(String node) throws IOException {
+    var file = file(node);
+    try {
+      return Optional.of(
+          InvitationState.parse(node, SecretFile.text(file, SecretFile.MAX_KEY_BYTES)));
+    } catch (NoSuchFileException none) {
+      return Optional.empty(); // Another process may delete the invitation at any time.
+    } catch (IllegalArgumentException damaged) {
+      throw new IOException(
+          "%s is corrupt (%s); remove the file and invite %s again"
+              .formatted(file, damaged.getMessage(), node),
+          damaged);
+    }
+  }
+
+  /** Returns all invitations, by node name. */
+  public SortedMap<String, InvitationState> all() throws IOException {
+    var all = new TreeMap<String, InvitationState>();
+    if (Files.isDirectory(directory)) {
+      try (var files = Files.list(directory)) {
+        for (var file : files.map(path -> path.getFileName().toString()).toList()) {
+          if (file.endsWith(SUFFIX) && !file.startsWith(".")) {
+            var node = file.substring(0, file.length() - SUFFIX.length());
+            of(node).ifPresent(invitation -> all.put(node, invitation));
+          }
         }
+      }
     }
+    return all;
+  }
 
-    /** Returns all invitations, by node name. */
-    public SortedMap<String, InvitationState> all() throws IOException {
-        var all = new TreeMap<String, InvitationState>();
-        if (Files.isDirectory(directory)) {
-            try (var files = Files.list(directory)) {
-                for (var file : files.map(path -> path.getFileName().toString()).toList()) {
-                    if (file.endsWith(SUFFIX) && !file.startsWith(".")) {
-                        var node = file.substring(0, file.length() - SUFFIX.length());
-                        of(node).ifPresent(invitation -> all.put(node, invitation));
-                    }
-                }
-            }
-        }
-        return all;
-    }
+  /** Stores an invitation, replacing the node's previous invitation. */
+  void put(InvitationState invitation) throws IOException {
+    AtomicFile.writeSecret(file(invitation.node()), invitation.text());
+  }
 
-    /** Stores an invitation, replacing the node's previous invitation. */
-    void put(InvitationState invitation) throws IOException {
-        AtomicFile.writeSecret(file(invitation.node()), invitation.text());
-    }
+  void delete(String node) throws IOException {
+    AtomicFile.delete(file(node));
+  }
 
-    void delete(String node) throws IOException {
-        AtomicFile.delete(file(node));
-    }
+  /** Returns the time at which the last open invitation expires, which may be in the past. */
+  public Instant pendingUntil() throws IOException {
+    return all().values().stream()
+        .filter(each -> !each.hasJoined())
+        .map(InvitationState::until)
+        .max(Comparator.naturalOrder())
+        .orElse(Instant.MIN);
+  }
 
-    /** Returns the time at which the last open invitation expires, which may be in the past. */
-    public Instant pendingUntil() throws IOException {
-        return all().values().stream()
-                .filter(each -> !each.hasJoined())
-                .map(InvitationState::until)
-                .max(Comparator.naturalOrder())
-                .orElse(Instant.MIN);
+  /** Returns whether the node has opened the join port. */
+  public boolean isServed() throws IOException {
+    try (var lock = tryLock()) {
+      return lock == null;
     }
+  }
 
-    /** Returns whether the node has opened the join port. */
-    public boolean isServed() throws IOException {
-        try (var lock = tryLock()) {
-            return lock == null;
-        }
-    }
+  /** Acquires the lock that shows that the join port is open, or returns null if it is held. */
+  @Nullable DirectoryLock tryLock() throws IOException {
+    Files.createDirectories(directory);
+    return DirectoryLock.tryAcquire(directory);
+  }
 
-    /** Acquires the lock that shows that the join port is open, or returns null if it is held. */
-    @Nullable DirectoryLock tryLock() throws IOException {
-        Files.createDirectories(directory);
-        return DirectoryLock.tryAcquire(directory);
-    }
-
-    private Path file(String node) {
-        return directory.resolve(node + SUFFIX);
-    }
+  private Path file(String node) {
+    return directory.resolve(node + SUFFIX);
+  }
 }

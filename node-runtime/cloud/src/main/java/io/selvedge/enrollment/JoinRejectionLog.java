@@ -18,39 +18,31 @@ import org.slf4j.LoggerFactory;
  * The file is rotated at 1 MiB, and one older file is kept. Thread-safe.
  */
 final class JoinRejectionLog {
-    private static final Logger LOG = LoggerFactory.getLogger(JoinRejectionLog.class);
-    private static final long MAX_FILE_BYTES = 1024 * 1024;
+  private static final Logger LOG = LoggerFactory.getLogger(JoinRejectionLog.class);
+  private static final long MAX_FILE_BYTES = 1024 * 1024;
 
-    private final Path file;
+  private final Path file;
 
-    JoinRejectionLog(AuthorityDirectory authority) {
-        this.file = authority.path().resolve("refused.log");
+  JoinRejectionLog(AuthorityDirectory authority) {
+    this.file = authority.path().resolve("refused.log");
+  }
+
+  /**
+   * Appends an entry. A write failure, such as a full disk, is logged as a warning and does not
+   * affect the rejection.
+   */
+  synchronized void add(Instant at, InetAddress from, String node, String reason) {
+    var line =
+        "%s %s as %s: %.500s"
+            .formatted(at.truncatedTo(ChronoUnit.SECONDS), from.getHostAddress(), node, reason)
+            .replaceAll("[^ -~]", "?");
+    try {
+      if (Files.exists(file) && Files.size(file) > MAX_FILE_BYTES) {
+        Files.move(file, file.resolveSibling("refused.log.1"), StandardCopyOption.REPLACE_EXISTING);
+      }
+      Files.writeString(file, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    } catch (IOException failed) {
+      LOG.warn("failed to write to {}; rejected join request: {}", file, line);
     }
-
-    /**
-     * Appends an entry. A write failure, such as a full disk, is logged as a warning and does not
-     * affect the rejection.
-     */
-    synchronized void add(Instant at, InetAddress from, String node, String reason) {
-        var line =
-                "%s %s as %s: %.500s"
-                        .formatted(
-                                at.truncatedTo(ChronoUnit.SECONDS),
-                                from.getHostAddress(),
-                                node,
-                                reason)
-                        .replaceAll("[^ -~]", "?");
-        try {
-            if (Files.exists(file) && Files.size(file) > MAX_FILE_BYTES) {
-                Files.move(
-                        file,
-                        file.resolveSibling("refused.log.1"),
-                        StandardCopyOption.REPLACE_EXISTING);
-            }
-            Files.writeString(
-                    file, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        } catch (IOException failed) {
-            LOG.warn("failed to write to {}; rejected join request: {}", file, line);
-        }
-    }
+  }
 }

@@ -25,53 +25,50 @@ import org.jspecify.annotations.Nullable;
  * @param recordKey the node's registered record key, or null if it has none
  */
 public record NodeInventoryEntry(
-        String name,
-        SortedSet<Role> roles,
-        String site,
-        @Nullable IpAddress fabricAddress,
-        Stage stage,
-        @Nullable Instant certificateUntil,
-        @Nullable RecordPublicKey recordKey,
-        @Nullable IkeKey ikeKey) {
-    public NodeInventoryEntry {
-        roles = Immutable.sortedSet(roles);
-    }
+    String name,
+    SortedSet<Role> roles,
+    String site,
+    @Nullable IpAddress fabricAddress,
+    Stage stage,
+    @Nullable Instant certificateUntil,
+    @Nullable RecordPublicKey recordKey,
+    @Nullable IkeKey ikeKey) {
+  public NodeInventoryEntry {
+    roles = Immutable.sortedSet(roles);
+  }
 
-    /** The enrollment states, in the order in which a node passes through them. */
-    public enum Stage {
-        /** The node is only declared in the manifests. */
-        DECLARED,
-        /** The node has a pending invitation. */
-        INVITED,
-        /** The node's keys are registered, but the authority has not issued a grant yet. */
-        ENROLLED,
-        GRANTED,
-        /** The node's latest keys are revoked. */
-        REVOKED;
+  /** The enrollment states, in the order in which a node passes through them. */
+  public enum Stage {
+    /** The node is only declared in the manifests. */
+    DECLARED,
+    /** The node has a pending invitation. */
+    INVITED,
+    /** The node's keys are registered, but the authority has not issued a grant yet. */
+    ENROLLED,
+    GRANTED,
+    /** The node's latest keys are revoked. */
+    REVOKED;
 
-        @Override
-        public String toString() {
-            return EnumNames.lower(this);
-        }
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
     }
+  }
 
-    /**
-     * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no
-     * keys.
-     */
-    public @Nullable String ikeFingerprint() {
-        return ikeKey == null ? null : Invitation.fingerprint(ikeKey).hex();
-    }
+  /**
+   * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no keys.
+   */
+  public @Nullable String ikeFingerprint() {
+    return ikeKey == null ? null : Invitation.fingerprint(ikeKey).hex();
+  }
 
-    /**
-     * Returns whether the text is a prefix, at least eight hex digits long, of the node's record
-     * key or IKE key fingerprint.
-     */
-    public boolean hasKeyPrefix(String hex) {
-        return hex.length() >= 8
-                && Stream.of(
-                                Objects.toString(recordKey, ""),
-                                Objects.toString(ikeFingerprint(), ""))
-                        .anyMatch(key -> key.startsWith(hex));
-    }
+  /**
+   * Returns whether the text is a prefix, at least eight hex digits long, of the node's record key
+   * or IKE key fingerprint.
+   */
+  public boolean hasKeyPrefix(String hex) {
+    return hex.length() >= 8
+        && Stream.of(Objects.toString(recordKey, ""), Objects.toString(ikeFingerprint(), ""))
+            .anyMatch(key -> key.startsWith(hex));
+  }
 }

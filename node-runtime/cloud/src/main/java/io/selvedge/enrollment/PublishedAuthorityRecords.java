@@ -22,58 +22,57 @@ import java.util.stream.Stream;
 /** The records that this cluster's authority has published, and the view that results from them. */
 record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
 
-    /**
-     * Waits until the view of the published records satisfies a condition.
-     *
-     * @param missing the error message for the case that the condition is not satisfied in time
-     */
-    static PublishedAuthorityRecords await(
-            NodeEnrollment enrollment, Predicate<View> condition, String missing)
-            throws IOException {
-        var authority = enrollment.authority();
-        var trust = authority.trust();
-        var root = authority.root();
-        Function<List<SignedRecord>, PublishedAuthorityRecords> complete =
-                stored -> {
-                    var all = Stream.concat(stored.stream(), Stream.of(trust)).distinct().toList();
-                    return new PublishedAuthorityRecords(all, view(all, root));
-                };
-        try {
-            var issued =
-                    enrollment
-                            .grantIssuer()
-                            .await(
-                                    authority.with(enrollment.manifests()),
-                                    stored -> condition.test(complete.apply(stored).view()));
-            var published = complete.apply(issued.records());
-            if (condition.test(published.view())) {
-                return published;
-            }
-        } catch (IOException failed) {
-            throw new IOException(missing, failed);
-        }
-        throw new IOException(missing);
+  /**
+   * Waits until the view of the published records satisfies a condition.
+   *
+   * @param missing the error message for the case that the condition is not satisfied in time
+   */
+  static PublishedAuthorityRecords await(
+      NodeEnrollment enrollment, Predicate<View> condition, String missing) throws IOException {
+    var authority = enrollment.authority();
+    var trust = authority.trust();
+    var root = authority.root();
+    Function<List<SignedRecord>, PublishedAuthorityRecords> complete =
+        stored -> {
+          var all = Stream.concat(stored.stream(), Stream.of(trust)).distinct().toList();
+          return new PublishedAuthorityRecords(all, view(all, root));
+        };
+    try {
+      var issued =
+          enrollment
+              .grantIssuer()
+              .await(
+                  authority.with(enrollment.manifests()),
+                  stored -> condition.test(complete.apply(stored).view()));
+      var published = complete.apply(issued.records());
+      if (condition.test(published.view())) {
+        return published;
+      }
+    } catch (IOException failed) {
+      throw new IOException(missing, failed);
     }
+    throw new IOException(missing);
+  }
 
-    /** Returns the view of records whose signatures are already verified. */
-    static View view(Collection<SignedRecord> records, RecordPublicKey root) {
-        return View.of(SignedRecordFilters.decoded(records), root);
-    }
+  /** Returns the view of records whose signatures are already verified. */
+  static View view(Collection<SignedRecord> records, RecordPublicKey root) {
+    return View.of(SignedRecordFilters.decoded(records), root);
+  }
 
-    /** Returns a stored state with the later joins and removals that these records contain. */
-    ClusterSetState update(String self, ClusterSetState stored) {
-        return stored.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false);
-    }
+  /** Returns a stored state with the later joins and removals that these records contain. */
+  ClusterSetState update(String self, ClusterSetState stored) {
+    return stored.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false);
+  }
 
-    /** Returns this cluster's ranges. The view must contain the fabric settings. */
-    MemberClusterRanges ranges(Intent intent) {
-        return MemberClusterRanges.of(
-                Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
-    }
+  /** Returns this cluster's ranges. The view must contain the fabric settings. */
+  MemberClusterRanges ranges(Intent intent) {
+    return MemberClusterRanges.of(
+        Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
+  }
 
-    /** Returns this cluster's limits for other clusters. The view must contain the settings. */
-    RemoteCidrLimits limits(Intent intent) {
-        return RemoteCidrLimits.of(
-                Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
-    }
+  /** Returns this cluster's limits for other clusters. The view must contain the settings. */
+  RemoteCidrLimits limits(Intent intent) {
+    return RemoteCidrLimits.of(
+        Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
+  }
 }

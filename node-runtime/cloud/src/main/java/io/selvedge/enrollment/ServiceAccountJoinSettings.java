@@ -16,49 +16,49 @@ import org.jspecify.annotations.Nullable;
  * @param privateAddress the address at which connectors join; null unless the operator runs them
  */
 public record ServiceAccountJoinSettings(
-        AuthorityDirectory authority,
-        KubeApiConnectionConfig access,
-        int port,
-        String serviceAccount,
-        @Nullable IpAddress privateAddress) {
-    /**
-     * Reads the settings. Returns null if token enrollment is disabled.
-     *
-     * @throws IllegalArgumentException if a setting is invalid; the message names the setting
-     */
-    public static @Nullable ServiceAccountJoinSettings of(
-            NodeSettings node, @Nullable AuthorityDirectories directories) {
-        var config = node.all();
-        if (!config.getBoolean("authority.tokens.accepted")) {
-            return null;
-        }
-        if (directories == null || directories.cluster() == null) {
-            throw new IllegalArgumentException(
-                    "selvedge.node.authority.tokens.accepted requires"
-                            + " intent.kubernetes; set intent.kubernetes, or disable tokens"
-                            + " on this node");
-        }
-        var account = config.getString("authority.tokens.service-account");
-        if (!account.matches("[^:]+:[^:]+")) {
-            throw new IllegalArgumentException(
-                    ("invalid selvedge.node.authority.tokens.service-account '%s':"
-                                    + " use the format \"namespace:name\"")
-                            .formatted(account));
-        }
-        var privateAddress = NodeSettings.ipAddress(config, "authority.tokens.private-address");
-        return new ServiceAccountJoinSettings(
-                AuthorityDirectory.of(directories),
-                directories.cluster().access(),
-                NodeSettings.port(config, "authority.tokens.port"),
-                account,
-                privateAddress == null ? null : IpAddress.of(privateAddress.getAddress()));
+    AuthorityDirectory authority,
+    KubeApiConnectionConfig access,
+    int port,
+    String serviceAccount,
+    @Nullable IpAddress privateAddress) {
+  /**
+   * Reads the settings. Returns null if token enrollment is disabled.
+   *
+   * @throws IllegalArgumentException if a setting is invalid; the message names the setting
+   */
+  public static @Nullable ServiceAccountJoinSettings of(
+      NodeSettings node, @Nullable AuthorityDirectories directories) {
+    var config = node.all();
+    if (!config.getBoolean("authority.tokens.accepted")) {
+      return null;
     }
+    if (directories == null || directories.cluster() == null) {
+      throw new IllegalArgumentException(
+          "selvedge.node.authority.tokens.accepted requires"
+              + " intent.kubernetes; set intent.kubernetes, or disable tokens"
+              + " on this node");
+    }
+    var account = config.getString("authority.tokens.service-account");
+    if (!account.matches("[^:]+:[^:]+")) {
+      throw new IllegalArgumentException(
+          ("invalid selvedge.node.authority.tokens.service-account '%s':"
+                  + " use the format \"namespace:name\"")
+              .formatted(account));
+    }
+    var privateAddress = NodeSettings.ipAddress(config, "authority.tokens.private-address");
+    return new ServiceAccountJoinSettings(
+        AuthorityDirectory.of(directories),
+        directories.cluster().access(),
+        NodeSettings.port(config, "authority.tokens.port"),
+        account,
+        privateAddress == null ? null : IpAddress.of(privateAddress.getAddress()));
+  }
 
-    /**
-     * Returns the audience that join tokens must have. A dedicated audience makes the tokens
-     * useless for the API server and for other fabrics.
-     */
-    public static String audience(String fabric) {
-        return "selvedge.io/" + fabric;
-    }
+  /**
+   * Returns the audience that join tokens must have. A dedicated audience makes the tokens useless
+   * for the API server and for other fabrics.
+   */
+  public static String audience(String fabric) {
+    return "selvedge.io/" + fabric;
+  }
 }

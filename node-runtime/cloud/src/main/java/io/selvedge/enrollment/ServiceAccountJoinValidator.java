@@ -20,49 +20,49 @@ import org.jspecify.annotations.Nullable;
  * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
 public record ServiceAccountJoinValidator(
-        BoundServiceAccountToken.TokenReviewer review,
-        BoundServiceAccountToken.NodeLookup nodes,
-        Supplier<@Nullable Intent> intentSupplier) {
-    /** Rejects all tokens, for nodes that accept only invitations. */
-    public static final ServiceAccountJoinValidator NONE =
-            new ServiceAccountJoinValidator(
-                    _ -> {
-                        throw new JoinRejectedException(
-                                "token enrollment is disabled on this cloud node;"
-                                        + " enable selvedge.node.authority.tokens.accepted in"
-                                        + " its configuration");
-                    },
-                    _ -> null,
-                    () -> null);
+    BoundServiceAccountToken.TokenReviewer review,
+    BoundServiceAccountToken.NodeLookup nodes,
+    Supplier<@Nullable Intent> intentSupplier) {
+  /** Rejects all tokens, for nodes that accept only invitations. */
+  public static final ServiceAccountJoinValidator NONE =
+      new ServiceAccountJoinValidator(
+          _ -> {
+            throw new JoinRejectedException(
+                "token enrollment is disabled on this cloud node;"
+                    + " enable selvedge.node.authority.tokens.accepted in"
+                    + " its configuration");
+          },
+          _ -> null,
+          () -> null);
 
-    BoundServiceAccountToken verify(JoinRequest request) throws IOException {
-        var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
-        if (!token.node().equals(request.node())) {
-            throw new JoinRejectedException(
-                    "this token is bound to node %s and cannot be used to join as %s"
-                            .formatted(token.node(), request.node()));
-        }
-        if (!token.nodeUid().equals(nodes.uidOf(token.node()))) {
-            throw new JoinRejectedException(
-                    ("this token is bound to Node %s with UID %s, which no longer"
-                                    + " exists; a recreated Node needs a new token")
-                            .formatted(token.node(), token.nodeUid()));
-        }
-        var intent = intentSupplier.get();
-        var node = intent == null ? null : intent.nodes().get(token.node());
-        if (node == null) {
-            throw new IOException(
-                    ("the authority has not accepted Node %s; check 'kubectl"
-                                    + " describe node %1$s' and try again")
-                            .formatted(token.node()));
-        }
-
-        if (node.roles().contains(Role.CLOUD)) {
-            throw new JoinRejectedException(
-                    ("%s is not an edge, and cloud nodes can join only by"
-                                    + " invitation; add the label %s, or run 'selvedge invite %1$s'")
-                            .formatted(node.name(), NodeManifestParser.EDGE));
-        }
-        return token;
+  BoundServiceAccountToken verify(JoinRequest request) throws IOException {
+    var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
+    if (!token.node().equals(request.node())) {
+      throw new JoinRejectedException(
+          "this token is bound to node %s and cannot be used to join as %s"
+              .formatted(token.node(), request.node()));
     }
+    if (!token.nodeUid().equals(nodes.uidOf(token.node()))) {
+      throw new JoinRejectedException(
+          ("this token is bound to Node %s with UID %s, which no longer"
+                  + " exists; a recreated Node needs a new token")
+              .formatted(token.node(), token.nodeUid()));
+    }
+    var intent = intentSupplier.get();
+    var node = intent == null ? null : intent.nodes().get(token.node());
+    if (node == null) {
+      throw new IOException(
+          ("the authority has not accepted Node %s; check 'kubectl"
+                  + " describe node %1$s' and try again")
+              .formatted(token.node()));
+    }
+
+    if (node.roles().contains(Role.CLOUD)) {
+      throw new JoinRejectedException(
+          ("%s is not an edge, and cloud nodes can join only by"
+                  + " invitation; add the label %s, or run 'selvedge invite %1$s'")
+              .formatted(node.name(), NodeManifestParser.EDGE));
+    }
+    return token;
+  }
 }

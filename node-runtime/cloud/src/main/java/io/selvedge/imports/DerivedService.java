@@ -17,40 +17,40 @@ import java.util.TreeSet;
  * @param backends the endpoints to which kube-proxy sends the connections of cloud pods
  */
 public record DerivedService(
-        String namespace,
-        String name,
-        SortedSet<ServiceSpec.Port> ports,
-        int affinitySeconds,
-        List<IpFamily> families,
-        List<Backend> backends) {
+    String namespace,
+    String name,
+    SortedSet<ServiceSpec.Port> ports,
+    int affinitySeconds,
+    List<IpFamily> families,
+    List<Backend> backends) {
 
-    /**
-     * One endpoint of a derived Service.
-     *
-     * @param targets the target port for each Service port that the endpoint serves
-     */
-    public record Backend(IpAddress address, SortedMap<ServiceSpec.Port, Integer> targets) {}
+  /**
+   * One endpoint of a derived Service.
+   *
+   * @param targets the target port for each Service port that the endpoint serves
+   */
+  public record Backend(IpAddress address, SortedMap<ServiceSpec.Port, Integer> targets) {}
 
-    /** Returns the Service's {@code namespace/name}. */
-    public String id() {
-        return namespace + "/" + name;
-    }
+  /** Returns the Service's {@code namespace/name}. */
+  public String id() {
+    return namespace + "/" + name;
+  }
 
-    /** Returns this Service without its endpoints, which change much more often than the rest. */
-    public DerivedService withoutBackends() {
-        return new DerivedService(namespace, name, ports, affinitySeconds, families, List.of());
-    }
+  /** Returns this Service without its endpoints, which change much more often than the rest. */
+  public DerivedService withoutBackends() {
+    return new DerivedService(namespace, name, ports, affinitySeconds, families, List.of());
+  }
 
-    /** Returns the Service as the authority publishes it, with addresses but without endpoints. */
-    ServiceSpec spec(List<IpAddress> clusterIps) {
-        return new ServiceSpec(
-                namespace,
-                name,
-                clusterIps,
-                ports,
-                affinitySeconds,
-                ServiceSpec.TrafficDistribution.EVEN,
-                new TreeSet<>(),
-                ServiceSpec.Options.DEFAULT);
-    }
+  /** Returns the Service as the authority publishes it, with addresses but without endpoints. */
+  ServiceSpec spec(List<IpAddress> clusterIps) {
+    return new ServiceSpec(
+        namespace,
+        name,
+        clusterIps,
+        ports,
+        affinitySeconds,
+        ServiceSpec.TrafficDistribution.EVEN,
+        new TreeSet<>(),
+        ServiceSpec.Options.DEFAULT);
+  }
 }

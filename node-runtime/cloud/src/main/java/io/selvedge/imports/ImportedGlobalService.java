@@ -17,40 +17,40 @@ import org.jspecify.annotations.Nullable;
  * @param exportProblem the reason why other clusters cannot use this cluster's own Service, or null
  */
 public record ImportedGlobalService(
-        String namespace,
-        String name,
-        boolean headless,
-        SortedSet<ServiceSpec.Port> ports,
-        List<Exporter> exporters,
-        List<Problem> conflicts,
-        List<DerivedService> derived,
-        @Nullable Problem exportProblem) {
+    String namespace,
+    String name,
+    boolean headless,
+    SortedSet<ServiceSpec.Port> ports,
+    List<Exporter> exporters,
+    List<Problem> conflicts,
+    List<DerivedService> derived,
+    @Nullable Problem exportProblem) {
 
-    /**
-     * One cluster that exports the service.
-     *
-     * @param path the path to the cluster: Local, Direct, Relayed or Down
-     * @param staleSince the time at which contact with the cluster was lost, or null if its data is
-     *     current or the time is unknown
-     * @param clusterIps the ClusterIPs in the importing cluster that lead to this exporter
-     * @param endpoints the working endpoints, as last reported by the cluster
-     */
-    public record Exporter(
-            String cluster,
-            String zone,
-            String region,
-            String path,
-            @Nullable Instant staleSince,
-            List<IpAddress> clusterIps,
-            List<ServiceSpec.Pod> endpoints) {
-        public static final String LOCAL = "Local";
-        public static final String DOWN = "Down";
+  /**
+   * One cluster that exports the service.
+   *
+   * @param path the path to the cluster: Local, Direct, Relayed or Down
+   * @param staleSince the time at which contact with the cluster was lost, or null if its data is
+   *     current or the time is unknown
+   * @param clusterIps the ClusterIPs in the importing cluster that lead to this exporter
+   * @param endpoints the working endpoints, as last reported by the cluster
+   */
+  public record Exporter(
+      String cluster,
+      String zone,
+      String region,
+      String path,
+      @Nullable Instant staleSince,
+      List<IpAddress> clusterIps,
+      List<ServiceSpec.Pod> endpoints) {
+    public static final String LOCAL = "Local";
+    public static final String DOWN = "Down";
 
-        public boolean isDown() {
-            return path.equals(DOWN);
-        }
+    public boolean isDown() {
+      return path.equals(DOWN);
     }
+  }
 
-    /** A problem, with the reason and message of a Kubernetes condition. */
-    public record Problem(String reason, String message) {}
+  /** A problem, with the reason and message of a Kubernetes condition. */
+  public record Problem(String reason, String message) {}
 }

@@ -35,283 +35,263 @@ import org.jspecify.annotations.Nullable;
 
 /** One snapshot of a cloud node, with the data that all imported services share. */
 final class ServiceImportInputs {
-    /**
-     * The limit on derived Services. They also never use more than a quarter of the Service CIDRs,
-     * so that another cluster cannot exhaust the ClusterIPs of this cluster.
-     */
-    private static final int MAX_DERIVED_SERVICES = 5_000;
+  /**
+   * The limit on derived Services. They also never use more than a quarter of the Service CIDRs, so
+   * that another cluster cannot exhaust the ClusterIPs of this cluster.
+   */
+  private static final int MAX_DERIVED_SERVICES = 5_000;
 
-    final ServiceDnsSnapshot facts;
-    final ClusterSetView clusterSet;
+  final ServiceDnsSnapshot facts;
+  final ClusterSetView clusterSet;
 
-    /** The connectors of this cluster that are not known to be down, the local node first. */
-    final List<Subject> connectors;
+  /** The connectors of this cluster that are not known to be down, the local node first. */
+  final List<Subject> connectors;
 
-    final List<RemoteClusterRoutes> routes;
+  final List<RemoteClusterRoutes> routes;
 
-    /** The last reported routes of all connectors, including those that are down. */
-    final List<RemoteClusterRoutes> reportedRoutes;
+  /** The last reported routes of all connectors, including those that are down. */
+  final List<RemoteClusterRoutes> reportedRoutes;
 
-    /** The IP families of the ClusterIPs; never empty. */
-    final List<IpFamily> families;
+  /** The IP families of the ClusterIPs; never empty. */
+  final List<IpFamily> families;
 
-    /** The IP families of the ClusterIPs and the pods, which a headless import can use. */
-    final List<IpFamily> headlessFamilies;
+  /** The IP families of the ClusterIPs and the pods, which a headless import can use. */
+  final List<IpFamily> headlessFamilies;
 
-    final long maxDerived;
-    final ImportedServices imported;
-    private final Map<String, List<Cidr>> reachableByCloud = new HashMap<>();
-    private @Nullable ServiceFrontendPlanner frontends;
+  final long maxDerived;
+  final ImportedServices imported;
+  private final Map<String, List<Cidr>> reachableByCloud = new HashMap<>();
+  private @Nullable ServiceFrontendPlanner frontends;
 
-    ServiceImportInputs(ServiceDnsSnapshot facts) {
-        var view = facts.view();
-        var settings =
-                Optional.ofNullable(view.settings()).map(each -> each.payload()).stream().toList();
-        this.facts = facts;
-        this.clusterSet = view.clusterSet();
-        this.connectors =
-                settings.stream()
-                        .flatMap(each -> each.connectors().keySet().stream())
-                        .filter(each ->
-                                facts.links().getOrDefault(each, DampedPeerState.STABLE).state()
-                                        != DampedPeerState.State.DOWN)
-                        .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
-                        .toList();
-        this.routes = connectors.stream().map(view::clusterRoutes).toList();
-        this.reportedRoutes =
-                settings.stream()
-                        .flatMap(each -> each.connectors().keySet().stream())
-                        .map(view::clusterRoutes)
-                        .toList();
-        var serviceCidrs = settings.stream().flatMap(each -> each.serviceCidrs().stream()).toList();
-        var podCidrs = settings.stream().flatMap(each -> each.clusterCidrs().stream());
-        this.families = familiesOrIpv4(serviceCidrs.stream());
-        this.headlessFamilies = familiesOrIpv4(Stream.concat(serviceCidrs.stream(), podCidrs));
-        var sizes =
-                serviceCidrs.stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        Cidr::isV6,
-                                        Collectors.summingLong(cidr ->
-                                                1L
-                                                        << Math.min(
-                                                                cidr.base().bits() - cidr.length(),
-                                                                Integer.SIZE))));
-        this.maxDerived =
-                Math.min(
-                        MAX_DERIVED_SERVICES,
-                        sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
-        this.imported = new ImportedServices(view, facts.exports(), connectors);
+  ServiceImportInputs(ServiceDnsSnapshot facts) {
+    var view = facts.view();
+    var settings =
+        Optional.ofNullable(view.settings()).map(each -> each.payload()).stream().toList();
+    this.facts = facts;
+    this.clusterSet = view.clusterSet();
+    this.connectors =
+        settings.stream()
+            .flatMap(each -> each.connectors().keySet().stream())
+            .filter(each ->
+                facts.links().getOrDefault(each, DampedPeerState.STABLE).state()
+                    != DampedPeerState.State.DOWN)
+            .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
+            .toList();
+    this.routes = connectors.stream().map(view::clusterRoutes).toList();
+    this.reportedRoutes =
+        settings.stream()
+            .flatMap(each -> each.connectors().keySet().stream())
+            .map(view::clusterRoutes)
+            .toList();
+    var serviceCidrs = settings.stream().flatMap(each -> each.serviceCidrs().stream()).toList();
+    var podCidrs = settings.stream().flatMap(each -> each.clusterCidrs().stream());
+    this.families = familiesOrIpv4(serviceCidrs.stream());
+    this.headlessFamilies = familiesOrIpv4(Stream.concat(serviceCidrs.stream(), podCidrs));
+    var sizes =
+        serviceCidrs.stream()
+            .collect(
+                Collectors.groupingBy(
+                    Cidr::isV6,
+                    Collectors.summingLong(
+                        cidr -> 1L << Math.min(cidr.base().bits() - cidr.length(), Integer.SIZE))));
+    this.maxDerived =
+        Math.min(
+            MAX_DERIVED_SERVICES,
+            sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
+    this.imported = new ImportedServices(view, facts.exports(), connectors);
+  }
+
+  private static List<IpFamily> familiesOrIpv4(Stream<Cidr> cidrs) {
+    var found = familiesOf(cidrs.map(Cidr::base));
+    return found.isEmpty() ? List.of(IpFamily.IPV4) : found;
+  }
+
+  private static List<IpFamily> familiesOf(Stream<IpAddress> addresses) {
+    return addresses.map(IpFamily::of).distinct().sorted().toList();
+  }
+
+  @Nullable ServiceSpec local(String id) {
+    var trusted = facts.services().get(id);
+    return trusted == null ? null : trusted.spec();
+  }
+
+  boolean hasDerivedService(String id) {
+    int name = id.indexOf('/') + 1;
+    var namespace = id.substring(0, name);
+    return local(namespace + DerivedServiceNames.nearest(id.substring(name))) != null
+        || local(namespace + DerivedServiceNames.clusterSet(id.substring(name))) != null;
+  }
+
+  /**
+   * Takes over the frontend table of the previous inputs, which must not be used afterwards.
+   * Returns the local Services whose working endpoints may differ, or null if all may.
+   */
+  @Nullable Set<String> continueFrom(ServiceImportInputs before) {
+    var touched = before.frontends == null ? null : before.frontends.advance(facts);
+    frontends = touched == null ? null : before.frontends;
+    return touched;
+  }
+
+  /** Returns the endpoints of a local Service that are ready and whose node responds. */
+  List<EndpointCandidate> workingEndpoints(String id) {
+    frontends = frontends == null ? facts.frontendTable() : frontends;
+    var planner = frontends == null ? null : frontends.planner(id);
+    return planner == null
+        ? List.of()
+        : planner.dnsEndpoints(false).stream()
+            .filter(each -> each.verdict() == Verdict.CHOSEN || each.verdict() == Verdict.FLAPPING)
+            .map(each -> each.candidate())
+            .toList();
+  }
+
+  /**
+   * Returns why other clusters can reach none of a local Service's working endpoints, or null if
+   * they can reach one, or there are no endpoints or no cluster set.
+   */
+  @Nullable String sharingProblem(List<EndpointCandidate> working) {
+    var own = clusterSet.own();
+    if (own == null || own.profile() == null || working.isEmpty()) {
+      return null;
     }
+    var shared =
+        clusterSet.partners().stream()
+            .flatMap(partner -> own.sharedWith(partner).stream())
+            .flatMap(community -> own.podCidrs(community).stream())
+            .toList();
+    return working.stream().anyMatch(each -> isWithin(exportedAddress(each), shared))
+        ? null
+        : ("none of its endpoints is a pod in a Community that is shared with another"
+                + " cluster: on the host cluster %s, add their edges or %s.connector"
+                + " to such a Community")
+            .formatted(clusterSet.host(), own.name());
+  }
 
-    private static List<IpFamily> familiesOrIpv4(Stream<Cidr> cidrs) {
-        var found = familiesOf(cidrs.map(Cidr::base));
-        return found.isEmpty() ? List.of(IpFamily.IPV4) : found;
-    }
+  /** Returns the address at which other clusters reach one of the working endpoints. */
+  private @Nullable IpAddress exportedAddress(EndpointCandidate endpoint) {
+    return frontends == null ? null : frontends.locality().addressForOtherClusters(endpoint);
+  }
 
-    private static List<IpFamily> familiesOf(Stream<IpAddress> addresses) {
-        return addresses.map(IpFamily::of).distinct().sorted().toList();
-    }
+  ImportedGlobalService.Exporter describe(GlobalService.Exporter exporter) {
+    var spec = exporter.spec();
+    var cluster = exporter.isRemote() ? exporter.cluster() : facts.plan().self().cluster();
+    var frontend =
+        local(
+            exporter.isRemote()
+                ? spec.namespace() + "/" + DerivedServiceNames.inCluster(spec.name(), cluster)
+                : spec.id());
+    var known =
+        routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(cluster))).toList();
+    boolean down = exporter.isRemote() && !imported.reaches(cluster);
+    var path =
+        !exporter.isRemote()
+            ? ImportedGlobalService.Exporter.LOCAL
+            : down
+                ? ImportedGlobalService.Exporter.DOWN
+                : known.stream().anyMatch(each -> each.state() == RemoteClusterRoutes.State.DIRECT)
+                    ? "Direct"
+                    : "Relayed";
+    long since = known.stream().mapToLong(RemoteClusterRoutes.Route::since).max().orElse(0);
+    return new ImportedGlobalService.Exporter(
+        cluster,
+        exporter.zone(),
+        exporter.region(),
+        path,
+        down && since > 0 && since < Integer.MAX_VALUE * 2L ? Instant.ofEpochSecond(since) : null,
+        frontend == null ? List.of() : frontend.clusterIps(),
+        exporter.endpoints().stream()
+            .filter(ServiceImportInputs::isServing)
+            .map(GlobalService.ExportedEndpoint::pod)
+            .toList());
+  }
 
-    @Nullable ServiceSpec local(String id) {
-        var trusted = facts.services().get(id);
-        return trusted == null ? null : trusted.spec();
-    }
+  static boolean isServing(GlobalService.ExportedEndpoint endpoint) {
+    return endpoint.isReady() || endpoint.exporter().spec().options().publishNotReady();
+  }
 
-    boolean hasDerivedService(String id) {
-        int name = id.indexOf('/') + 1;
-        var namespace = id.substring(0, name);
-        return local(namespace + DerivedServiceNames.nearest(id.substring(name))) != null
-                || local(namespace + DerivedServiceNames.clusterSet(id.substring(name))) != null;
-    }
+  /**
+   * Returns the endpoints to which cloud pods can connect on a port. If no exporter is reachable,
+   * the last reports of unresponsive connectors are used, because the fault may be in this node
+   * while those connectors still have tunnels.
+   */
+  List<GlobalService.ExportedEndpoint> usable(
+      List<GlobalService.ExportedEndpoint> endpoints, IpFamily family, ServiceSpec.Port port) {
+    var serving =
+        endpoints.stream()
+            .filter(each -> IpFamily.of(each.address()) == family && each.target(port) != 0)
+            .filter(each -> isServing(each) && isSharedWithCloud(each))
+            .filter(this::isReportedReachable)
+            .toList();
+    var reachable = serving.stream().filter(this::isReachable).toList();
+    return reachable.isEmpty() ? serving : reachable;
+  }
 
-    /**
-     * Takes over the frontend table of the previous inputs, which must not be used afterwards.
-     * Returns the local Services whose working endpoints may differ, or null if all may.
-     */
-    @Nullable Set<String> continueFrom(ServiceImportInputs before) {
-        var touched = before.frontends == null ? null : before.frontends.advance(facts);
-        frontends = touched == null ? null : before.frontends;
-        return touched;
-    }
-
-    /** Returns the endpoints of a local Service that are ready and whose node responds. */
-    List<EndpointCandidate> workingEndpoints(String id) {
-        frontends = frontends == null ? facts.frontendTable() : frontends;
-        var planner = frontends == null ? null : frontends.planner(id);
-        return planner == null
-                ? List.of()
-                : planner.dnsEndpoints(false).stream()
-                        .filter(each ->
-                                each.verdict() == Verdict.CHOSEN
-                                        || each.verdict() == Verdict.FLAPPING)
-                        .map(each -> each.candidate())
-                        .toList();
-    }
-
-    /**
-     * Returns why other clusters can reach none of a local Service's working endpoints, or null if
-     * they can reach one, or there are no endpoints or no cluster set.
-     */
-    @Nullable String sharingProblem(List<EndpointCandidate> working) {
-        var own = clusterSet.own();
-        if (own == null || own.profile() == null || working.isEmpty()) {
-            return null;
+  /** Selects the nearest endpoints for each port and IP family, as the node agents do. */
+  DerivedService derive(String name, GlobalService service) {
+    var ports = service.ports();
+    var used = familiesOf(service);
+    var endpoints = service.endpoints();
+    var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
+    for (var family : used) {
+      for (var port : ports) {
+        for (var endpoint : GlobalService.nearest(usable(endpoints, family, port))) {
+          targets
+              .computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
+              .put(port, endpoint.target(port));
         }
-        var shared =
-                clusterSet.partners().stream()
-                        .flatMap(partner -> own.sharedWith(partner).stream())
-                        .flatMap(community -> own.podCidrs(community).stream())
-                        .toList();
-        return working.stream().anyMatch(each -> isWithin(exportedAddress(each), shared))
-                ? null
-                : ("none of its endpoints is a pod in a Community that is shared with another"
-                                + " cluster: on the host cluster %s, add their edges or %s.connector"
-                                + " to such a Community")
-                        .formatted(clusterSet.host(), own.name());
+      }
     }
+    var backends =
+        targets.entrySet().stream()
+            .map(each -> new Backend(each.getKey(), each.getValue()))
+            .toList();
+    return new DerivedService(
+        service.namespace(), name, ports, service.affinitySeconds(), used, backends);
+  }
 
-    /** Returns the address at which other clusters reach one of the working endpoints. */
-    private @Nullable IpAddress exportedAddress(EndpointCandidate endpoint) {
-        return frontends == null ? null : frontends.locality().addressForOtherClusters(endpoint);
-    }
+  /**
+   * Returns the IP families that this cluster shares with an exporter. They do not depend on the
+   * endpoints, so that the ClusterIPs stay the same while there are none.
+   */
+  private List<IpFamily> familiesOf(GlobalService service) {
+    var exported =
+        familiesOf(
+            service.merged().stream()
+                .flatMap(each -> Stream.ofNullable(clusterSet.clusters().get(each.cluster())))
+                .flatMap(each -> each.admission().podCidrs().stream())
+                .map(Cidr::base));
+    var common = families.stream().filter(exported::contains).toList();
+    return common.isEmpty() ? List.of(families.getFirst()) : common;
+  }
 
-    ImportedGlobalService.Exporter describe(GlobalService.Exporter exporter) {
-        var spec = exporter.spec();
-        var cluster = exporter.isRemote() ? exporter.cluster() : facts.plan().self().cluster();
-        var frontend =
-                local(
-                        exporter.isRemote()
-                                ? spec.namespace()
-                                        + "/"
-                                        + DerivedServiceNames.inCluster(spec.name(), cluster)
-                                : spec.id());
-        var known =
-                routes.stream()
-                        .flatMap(each -> Stream.ofNullable(each.clusters().get(cluster)))
-                        .toList();
-        boolean down = exporter.isRemote() && !imported.reaches(cluster);
-        var path =
-                !exporter.isRemote()
-                        ? ImportedGlobalService.Exporter.LOCAL
-                        : down
-                                ? ImportedGlobalService.Exporter.DOWN
-                                : known.stream()
-                                                .anyMatch(each ->
-                                                        each.state()
-                                                                == RemoteClusterRoutes.State.DIRECT)
-                                        ? "Direct"
-                                        : "Relayed";
-        long since = known.stream().mapToLong(RemoteClusterRoutes.Route::since).max().orElse(0);
-        return new ImportedGlobalService.Exporter(
-                cluster,
-                exporter.zone(),
-                exporter.region(),
-                path,
-                down && since > 0 && since < Integer.MAX_VALUE * 2L
-                        ? Instant.ofEpochSecond(since)
-                        : null,
-                frontend == null ? List.of() : frontend.clusterIps(),
-                exporter.endpoints().stream()
-                        .filter(ServiceImportInputs::isServing)
-                        .map(GlobalService.ExportedEndpoint::pod)
-                        .toList());
-    }
+  boolean isReachable(GlobalService.ExportedEndpoint endpoint) {
+    return !endpoint.exporter().isRemote() || imported.reaches(endpoint.exporter().cluster());
+  }
 
-    static boolean isServing(GlobalService.ExportedEndpoint endpoint) {
-        return endpoint.isReady() || endpoint.exporter().spec().options().publishNotReady();
-    }
+  private boolean isReportedReachable(GlobalService.ExportedEndpoint endpoint) {
+    return !endpoint.exporter().isRemote()
+        || reportedRoutes.stream().anyMatch(each -> each.reaches(endpoint.exporter().cluster()));
+  }
 
-    /**
-     * Returns the endpoints to which cloud pods can connect on a port. If no exporter is reachable,
-     * the last reports of unresponsive connectors are used, because the fault may be in this node
-     * while those connectors still have tunnels.
-     */
-    List<GlobalService.ExportedEndpoint> usable(
-            List<GlobalService.ExportedEndpoint> endpoints,
-            IpFamily family,
-            ServiceSpec.Port port) {
-        var serving =
-                endpoints.stream()
-                        .filter(each ->
-                                IpFamily.of(each.address()) == family && each.target(port) != 0)
-                        .filter(each -> isServing(each) && isSharedWithCloud(each))
-                        .filter(this::isReportedReachable)
-                        .toList();
-        var reachable = serving.stream().filter(this::isReachable).toList();
-        return reachable.isEmpty() ? serving : reachable;
-    }
+  boolean isSharedWithCloud(GlobalService.ExportedEndpoint endpoint) {
+    var cluster = endpoint.exporter().cluster();
+    return !endpoint.exporter().isRemote()
+        || isWithin(
+            endpoint.address(),
+            reachableByCloud.computeIfAbsent(cluster, this::prefixesSharedWithCloud));
+  }
 
-    /** Selects the nearest endpoints for each port and IP family, as the node agents do. */
-    DerivedService derive(String name, GlobalService service) {
-        var ports = service.ports();
-        var used = familiesOf(service);
-        var endpoints = service.endpoints();
-        var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
-        for (var family : used) {
-            for (var port : ports) {
-                for (var endpoint : GlobalService.nearest(usable(endpoints, family, port))) {
-                    targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
-                            .put(port, endpoint.target(port));
-                }
-            }
-        }
-        var backends =
-                targets.entrySet().stream()
-                        .map(each -> new Backend(each.getKey(), each.getValue()))
-                        .toList();
-        return new DerivedService(
-                service.namespace(), name, ports, service.affinitySeconds(), used, backends);
-    }
+  private List<Cidr> prefixesSharedWithCloud(String cluster) {
+    var own = clusterSet.own();
+    var other = clusterSet.clusters().get(cluster);
+    return own == null || other == null
+        ? List.of()
+        : own.admission().communities().entrySet().stream()
+            .filter(community -> community.getValue().contains(ClusterSetAdmission.CLOUD_MEMBER))
+            .flatMap(community -> other.podCidrs(community.getKey()).stream())
+            .toList();
+  }
 
-    /**
-     * Returns the IP families that this cluster shares with an exporter. They do not depend on the
-     * endpoints, so that the ClusterIPs stay the same while there are none.
-     */
-    private List<IpFamily> familiesOf(GlobalService service) {
-        var exported =
-                familiesOf(
-                        service.merged().stream()
-                                .flatMap(each ->
-                                        Stream.ofNullable(
-                                                clusterSet.clusters().get(each.cluster())))
-                                .flatMap(each -> each.admission().podCidrs().stream())
-                                .map(Cidr::base));
-        var common = families.stream().filter(exported::contains).toList();
-        return common.isEmpty() ? List.of(families.getFirst()) : common;
-    }
-
-    boolean isReachable(GlobalService.ExportedEndpoint endpoint) {
-        return !endpoint.exporter().isRemote() || imported.reaches(endpoint.exporter().cluster());
-    }
-
-    private boolean isReportedReachable(GlobalService.ExportedEndpoint endpoint) {
-        return !endpoint.exporter().isRemote()
-                || reportedRoutes.stream()
-                        .anyMatch(each -> each.reaches(endpoint.exporter().cluster()));
-    }
-
-    boolean isSharedWithCloud(GlobalService.ExportedEndpoint endpoint) {
-        var cluster = endpoint.exporter().cluster();
-        return !endpoint.exporter().isRemote()
-                || isWithin(
-                        endpoint.address(),
-                        reachableByCloud.computeIfAbsent(cluster, this::prefixesSharedWithCloud));
-    }
-
-    private List<Cidr> prefixesSharedWithCloud(String cluster) {
-        var own = clusterSet.own();
-        var other = clusterSet.clusters().get(cluster);
-        return own == null || other == null
-                ? List.of()
-                : own.admission().communities().entrySet().stream()
-                        .filter(community ->
-                                community.getValue().contains(ClusterSetAdmission.CLOUD_MEMBER))
-                        .flatMap(community -> other.podCidrs(community.getKey()).stream())
-                        .toList();
-    }
-
-    private static boolean isWithin(@Nullable IpAddress address, Collection<Cidr> prefixes) {
-        return address != null && address.isWithin(prefixes);
-    }
+  private static boolean isWithin(@Nullable IpAddress address, Collection<Cidr> prefixes) {
+    return address != null && address.isWithin(prefixes);
+  }
 }

@@ -33,178 +33,176 @@ import org.jspecify.annotations.Nullable;
  * @param working the working endpoints of the local Service of that name
  */
 record ServiceImportPlanner(
-        ClusterSetService service, List<EndpointCandidate> working, ServiceImportInputs inputs) {
+    ClusterSetService service, List<EndpointCandidate> working, ServiceImportInputs inputs) {
 
-    /**
-     * Returns the reason why other clusters cannot use a local Service with a ServiceExport, or
-     * null. A Service of a type that cannot be exported is already reported with the intent.
-     */
-    static @Nullable String exportFailure(
-            @Nullable ServiceSpec local,
-            List<EndpointCandidate> working,
-            ServiceImportInputs inputs) {
-        if (local == null || !ExportedService.isInClusterSet(local)) {
-            return null;
+  /**
+   * Returns the reason why other clusters cannot use a local Service with a ServiceExport, or null.
+   * A Service of a type that cannot be exported is already reported with the intent.
+   */
+  static @Nullable String exportFailure(
+      @Nullable ServiceSpec local, List<EndpointCandidate> working, ServiceImportInputs inputs) {
+    if (local == null || !ExportedService.isInClusterSet(local)) {
+      return null;
+    }
+    var own = inputs.clusterSet.own();
+    var reason = inputs.imported.exportViolation(local);
+    if (reason == null) {
+      reason = inputs.sharingProblem(working);
+    } else if (own != null && !own.admission().mayExport(local.namespace())) {
+      reason +=
+          ": add the namespace to spec.exportNamespaces of its Cluster object on the host cluster "
+              + inputs.clusterSet.host();
+    }
+    return reason == null
+        ? null
+        : "Service %s has a ServiceExport, but %s".formatted(local.id(), reason);
+  }
+
+  /** Returns the exporting clusters, sorted by name. */
+  List<String> clusters() {
+    return service.exporters().stream().map(GlobalService.Exporter::cluster).sorted().toList();
+  }
+
+  /**
+   * Returns the Service that would provide the ClusterSet IPs, or null if none is needed. It has
+   * all IP families of this cluster, because Kubernetes cannot remove the primary family of a
+   * Service without changing the other address.
+   */
+  @Nullable DerivedService derivedService() {
+    return service.isHeadless() || commonFamilies().isEmpty()
+        ? null
+        : new DerivedService(
+            service.namespace(),
+            DerivedServiceNames.clusterSet(service.name()),
+            service.ports(),
+            service.affinitySeconds(),
+            inputs.families,
+            List.of());
+  }
+
+  private List<IpFamily> supportedFamilies() {
+    return service.isHeadless() ? inputs.headlessFamilies : inputs.families;
+  }
+
+  private List<IpFamily> commonFamilies() {
+    return supportedFamilies().stream().filter(service.families()::contains).toList();
+  }
+
+  /**
+   * Returns the import.
+   *
+   * @param derived the {@link #derivedService}, or null if it exceeds the limit
+   */
+  PlannedServiceImport plan(@Nullable DerivedService derived) {
+    var common = commonFamilies();
+    var ips = service.addresses(derived == null ? null : inputs.local(derived.id()));
+    return new PlannedServiceImport(
+        service.namespace(),
+        service.name(),
+        new PlannedServiceImport.MergedExportProperties(
+            service.isHeadless(),
+            new TreeMap<>(service.appProtocols()),
+            service.affinitySeconds(),
+            service.internalLocal(),
+            service.trafficDistribution(),
+            service.labels(),
+            service.annotations()),
+        ips.isEmpty() ? common : ips.stream().map(IpFamily::of).toList(),
+        ips,
+        derived,
+        clusters(),
+        common.stream().flatMap(family -> endpoints(family).stream()).toList(),
+        service.conflicts().stream()
+            .map(each -> new Problem(each.reason(), each.message()))
+            .toList(),
+        notReady(derived, ips),
+        service.exporters().stream().anyMatch(each -> !each.isRemote()));
+  }
+
+  private @Nullable Problem notReady(@Nullable DerivedService derived, List<IpAddress> ips) {
+    if (commonFamilies().isEmpty()) {
+      return new Problem(
+          "IPFamilyNotSupported",
+          "no export has an IP family of this cluster: add %s to spec.ipFamilies of an exported Service"
+              .formatted(supportedFamilies().getFirst().apiName()));
+    }
+    if (service.isHeadless() || !ips.isEmpty()) {
+      return null;
+    }
+    return new Problem(
+        "Pending",
+        derived == null
+            ? "the import has no ClusterSet IP, because the limit of derived Services is reached:"
+                + " export fewer Services"
+            : "Service %s has no ClusterIP yet; run 'selvedge doctor' if this persists"
+                .formatted(derived.id()));
+  }
+
+  /** Returns the endpoints of one IP family, in an order that conflicts do not affect. */
+  private List<Endpoint> endpoints(IpFamily family) {
+    var ports = service.ports();
+    var all =
+        service.endpoints().stream()
+            .filter(each -> IpFamily.of(each.address()) == family)
+            .filter(inputs::isSharedWithCloud)
+            .sorted(Comparator.comparing(each -> each.exporter().cluster()))
+            .toList();
+    boolean prefersNearest = !service.isHeadless() && !service.trafficDistribution().isEmpty();
+    // An endpoint's hash code would cover all endpoints of its exporter.
+    var chosen = new IdentityHashMap<ExportedEndpoint, Set<ServiceSpec.Port>>();
+    for (var port : ports) {
+      var usable = inputs.usable(all, family, port);
+      for (var each : prefersNearest ? GlobalService.nearest(usable) : usable) {
+        chosen.computeIfAbsent(each, _ -> new HashSet<>()).add(port);
+      }
+    }
+    var locations = localLocations();
+    var endpoints = new ArrayList<Endpoint>();
+    for (var each : all) {
+      var chosenPorts = chosen.getOrDefault(each, Set.of());
+      boolean serving =
+          !chosenPorts.isEmpty()
+              || (ServiceImportInputs.isServing(each) && inputs.isReachable(each));
+      var byReadiness = new TreeMap<Boolean, SortedMap<ServiceSpec.Port, Integer>>();
+      for (var port : ports) {
+        if (each.target(port) != 0) {
+          byReadiness
+              .computeIfAbsent(chosenPorts.contains(port), _ -> new TreeMap<>())
+              .put(port, each.target(port));
         }
-        var own = inputs.clusterSet.own();
-        var reason = inputs.imported.exportViolation(local);
-        if (reason == null) {
-            reason = inputs.sharingProblem(working);
-        } else if (own != null && !own.admission().mayExport(local.namespace())) {
-            reason +=
-                    ": add the namespace to spec.exportNamespaces of its Cluster object on the host cluster "
-                            + inputs.clusterSet.host();
-        }
-        return reason == null
-                ? null
-                : "Service %s has a ServiceExport, but %s".formatted(local.id(), reason);
+      }
+      if (byReadiness.isEmpty() && service.isHeadless()) {
+        byReadiness.put(serving, new TreeMap<>());
+      }
+      byReadiness.forEach((ready, targets) ->
+          endpoints.add(
+              new Endpoint(
+                  each.exporter().cluster(),
+                  each.address(),
+                  each.pod().attributes().hostname(),
+                  each.exporter().isRemote()
+                      ? Location.UNKNOWN
+                      : locations.getOrDefault(each.address(), Location.UNKNOWN),
+                  targets,
+                  serving,
+                  ready)));
     }
+    return endpoints;
+  }
 
-    /** Returns the exporting clusters, sorted by name. */
-    List<String> clusters() {
-        return service.exporters().stream().map(GlobalService.Exporter::cluster).sorted().toList();
+  /** Returns the node and zone of each local endpoint, for the traffic settings of kube-proxy. */
+  private Map<IpAddress, Location> localLocations() {
+    var locations = new HashMap<IpAddress, Location>();
+    for (var each : working) {
+      var node = each.pod().node();
+      var grant = inputs.facts.view().nodeGrant(node);
+      var zone = each.pod().attributes().zone();
+      locations.put(
+          each.address(),
+          grant == null
+              ? new Location("", zone)
+              : new Location(grant.name(), zone.isEmpty() ? grant.zone() : zone));
     }
-
-    /**
-     * Returns the Service that would provide the ClusterSet IPs, or null if none is needed. It has
-     * all IP families of this cluster, because Kubernetes cannot remove the primary family of a
-     * Service without changing the other address.
-     */
-    @Nullable DerivedService derivedService() {
-        return service.isHeadless() || commonFamilies().isEmpty()
-                ? null
-                : new DerivedService(
-                        service.namespace(),
-                        DerivedServiceNames.clusterSet(service.name()),
-                        service.ports(),
-                        service.affinitySeconds(),
-                        inputs.families,
-                        List.of());
-    }
-
-    private List<IpFamily> supportedFamilies() {
-        return service.isHeadless() ? inputs.headlessFamilies : inputs.families;
-    }
-
-    private List<IpFamily> commonFamilies() {
-        return supportedFamilies().stream().filter(service.families()::contains).toList();
-    }
-
-    /**
-     * Returns the import.
-     *
-     * @param derived the {@link #derivedService}, or null if it exceeds the limit
-     */
-    PlannedServiceImport plan(@Nullable DerivedService derived) {
-        var common = commonFamilies();
-        var ips = service.addresses(derived == null ? null : inputs.local(derived.id()));
-        return new PlannedServiceImport(
-                service.namespace(),
-                service.name(),
-                new PlannedServiceImport.MergedExportProperties(
-                        service.isHeadless(),
-                        new TreeMap<>(service.appProtocols()),
-                        service.affinitySeconds(),
-                        service.internalLocal(),
-                        service.trafficDistribution(),
-                        service.labels(),
-                        service.annotations()),
-                ips.isEmpty() ? common : ips.stream().map(IpFamily::of).toList(),
-                ips,
-                derived,
-                clusters(),
-                common.stream().flatMap(family -> endpoints(family).stream()).toList(),
-                service.conflicts().stream()
-                        .map(each -> new Problem(each.reason(), each.message()))
-                        .toList(),
-                notReady(derived, ips),
-                service.exporters().stream().anyMatch(each -> !each.isRemote()));
-    }
-
-    private @Nullable Problem notReady(@Nullable DerivedService derived, List<IpAddress> ips) {
-        if (commonFamilies().isEmpty()) {
-            return new Problem(
-                    "IPFamilyNotSupported",
-                    "no export has an IP family of this cluster: add %s to spec.ipFamilies of an exported Service"
-                            .formatted(supportedFamilies().getFirst().apiName()));
-        }
-        if (service.isHeadless() || !ips.isEmpty()) {
-            return null;
-        }
-        return new Problem(
-                "Pending",
-                derived == null
-                        ? "the import has no ClusterSet IP, because the limit of derived Services is reached: export fewer Services"
-                        : "Service %s has no ClusterIP yet; run 'selvedge doctor' if this persists"
-                                .formatted(derived.id()));
-    }
-
-    /** Returns the endpoints of one IP family, in an order that conflicts do not affect. */
-    private List<Endpoint> endpoints(IpFamily family) {
-        var ports = service.ports();
-        var all =
-                service.endpoints().stream()
-                        .filter(each -> IpFamily.of(each.address()) == family)
-                        .filter(inputs::isSharedWithCloud)
-                        .sorted(Comparator.comparing(each -> each.exporter().cluster()))
-                        .toList();
-        boolean prefersNearest = !service.isHeadless() && !service.trafficDistribution().isEmpty();
-        // An endpoint's hash code would cover all endpoints of its exporter.
-        var chosen = new IdentityHashMap<ExportedEndpoint, Set<ServiceSpec.Port>>();
-        for (var port : ports) {
-            var usable = inputs.usable(all, family, port);
-            for (var each : prefersNearest ? GlobalService.nearest(usable) : usable) {
-                chosen.computeIfAbsent(each, _ -> new HashSet<>()).add(port);
-            }
-        }
-        var locations = localLocations();
-        var endpoints = new ArrayList<Endpoint>();
-        for (var each : all) {
-            var chosenPorts = chosen.getOrDefault(each, Set.of());
-            boolean serving =
-                    !chosenPorts.isEmpty()
-                            || (ServiceImportInputs.isServing(each) && inputs.isReachable(each));
-            var byReadiness = new TreeMap<Boolean, SortedMap<ServiceSpec.Port, Integer>>();
-            for (var port : ports) {
-                if (each.target(port) != 0) {
-                    byReadiness
-                            .computeIfAbsent(chosenPorts.contains(port), _ -> new TreeMap<>())
-                            .put(port, each.target(port));
-                }
-            }
-            if (byReadiness.isEmpty() && service.isHeadless()) {
-                byReadiness.put(serving, new TreeMap<>());
-            }
-            byReadiness.forEach((ready, targets) ->
-                    endpoints.add(
-                            new Endpoint(
-                                    each.exporter().cluster(),
-                                    each.address(),
-                                    each.pod().attributes().hostname(),
-                                    each.exporter().isRemote()
-                                            ? Location.UNKNOWN
-                                            : locations.getOrDefault(
-                                                    each.address(), Location.UNKNOWN),
-                                    targets,
-                                    serving,
-                                    ready)));
-        }
-        return endpoints;
-    }
-
-    /** Returns the node and zone of each local endpoint, for the traffic settings of kube-proxy. */
-    private Map<IpAddress, Location> localLocations() {
-        var locations = new HashMap<IpAddress, Location>();
-        for (var each : working) {
-            var node = each.pod().node();
-            var grant = inputs.facts.view().nodeGrant(node);
-            var zone = each.pod().attributes().zone();
-            locations.put(
-                    each.address(),
-                    grant == null
-                            ? new Location("", zone)
-                            : new Location(grant.name(), zone.isEmpty() ? grant.zone() : zone));
-        }
-        return locations;
-    }
+    return locations;
+  }
 }

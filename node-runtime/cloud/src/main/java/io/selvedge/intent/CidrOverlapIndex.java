@@ -11,47 +11,47 @@ import org.jspecify.annotations.Nullable;
  * new CIDR only has to be compared with its two neighbours.
  */
 final class CidrOverlapIndex {
-    private final EffectiveManifestObjects objects;
-    private final TreeMap<Cidr, OwnedCidr> claims = new TreeMap<>();
+  private final EffectiveManifestObjects objects;
+  private final TreeMap<Cidr, OwnedCidr> claims = new TreeMap<>();
 
-    /** A CIDR and the manifest object that declares it. */
-    record OwnedCidr(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
+  /** A CIDR and the manifest object that declares it. */
+  record OwnedCidr(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
 
-    CidrOverlapIndex(EffectiveManifestObjects objects) {
-        this.objects = objects;
+  CidrOverlapIndex(EffectiveManifestObjects objects) {
+    this.objects = objects;
+  }
+
+  /**
+   * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is
+   * rejected instead.
+   */
+  void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
+    if (overlapping(cidr.value()) == null) {
+      claims.put(cidr.value(), new OwnedCidr(owner, cidr));
+    } else {
+      check(owner, cidr);
     }
+  }
 
-    /**
-     * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is
-     * rejected instead.
-     */
-    void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
-        if (overlapping(cidr.value()) == null) {
-            claims.put(cidr.value(), new OwnedCidr(owner, cidr));
-        } else {
-            check(owner, cidr);
-        }
+  /** Rejects one of the two owners if a CIDR overlaps an entry. Does not add the CIDR. */
+  void check(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
+    var claim = new OwnedCidr(owner, cidr);
+    var other = overlapping(cidr.value());
+    if (other != null && objects.isEffective(other.owner())) {
+      objects.rejectEither(
+          owner,
+          ConflictErrors.overlap(claim, other),
+          other.owner(),
+          ConflictErrors.overlap(other, claim));
     }
+  }
 
-    /** Rejects one of the two owners if a CIDR overlaps an entry. Does not add the CIDR. */
-    void check(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
-        var claim = new OwnedCidr(owner, cidr);
-        var other = overlapping(cidr.value());
-        if (other != null && objects.isEffective(other.owner())) {
-            objects.rejectEither(
-                    owner,
-                    ConflictErrors.overlap(claim, other),
-                    other.owner(),
-                    ConflictErrors.overlap(other, claim));
-        }
+  @Nullable OwnedCidr overlapping(Cidr cidr) {
+    var below = claims.floorEntry(cidr);
+    if (below != null && below.getKey().overlaps(cidr)) {
+      return below.getValue();
     }
-
-    @Nullable OwnedCidr overlapping(Cidr cidr) {
-        var below = claims.floorEntry(cidr);
-        if (below != null && below.getKey().overlaps(cidr)) {
-            return below.getValue();
-        }
-        var above = claims.ceilingEntry(cidr);
-        return above != null && above.getKey().overlaps(cidr) ? above.getValue() : null;
-    }
+    var above = claims.ceilingEntry(cidr);
+    return above != null && above.getKey().overlaps(cidr) ? above.getValue() : null;
+  }
 }

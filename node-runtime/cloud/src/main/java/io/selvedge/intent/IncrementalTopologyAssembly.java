@@ -31,313 +31,303 @@ import org.jspecify.annotations.Nullable;
  * those in the intent. An instance is valid until another kind of object changes. Not thread-safe.
  */
 final class IncrementalTopologyAssembly {
-    private final String source;
-    private final OfFabric fabric;
-    private final Set<String> connectorKeys;
+  private final String source;
+  private final OfFabric fabric;
+  private final Set<String> connectorKeys;
 
-    /** Whether the effective objects are the declared objects, except for the unsettled ones. */
-    private final boolean isSourceComplete;
+  /** Whether the effective objects are the declared objects, except for the unsettled ones. */
+  private final boolean isSourceComplete;
 
-    /** The keys of the Nodes and Communities whose declared version is not in effect. */
-    private final Set<String> unsettled = new HashSet<>();
+  /** The keys of the Nodes and Communities whose declared version is not in effect. */
+  private final Set<String> unsettled = new HashSet<>();
 
-    /** The Calico blocks, and the pod CIDRs that unsettled Nodes request. */
-    private final List<Cidr> contestedCidrs = new ArrayList<>();
+  /** The Calico blocks, and the pod CIDRs that unsettled Nodes request. */
+  private final List<Cidr> contestedCidrs = new ArrayList<>();
 
-    private final Set<String> contestedUids = new HashSet<>();
+  private final Set<String> contestedUids = new HashSet<>();
 
-    private final InvertedIndex<Cidr, DeclaredObject> nodesByPodCidr =
-            new InvertedIndex<>(node -> podCidrs(node));
-    private final InvertedIndex<String, DeclaredObject> nodesByUid =
-            new InvertedIndex<>(node -> uid(node));
-    private final InvertedIndex<IpAddress, DeclaredObject> edgesByAddress =
-            new InvertedIndex<>(node -> edgeAddresses(node));
-    private final InvertedIndex<String, DeclaredObject> communitiesByNode =
-            new InvertedIndex<>(community -> memberKeys(community));
-    private final InvertedIndex<IpAddress, DeclaredObject> servicesByExternalAddress =
-            new InvertedIndex<>(service -> externalAddresses(service));
+  private final InvertedIndex<Cidr, DeclaredObject> nodesByPodCidr =
+      new InvertedIndex<>(node -> podCidrs(node));
+  private final InvertedIndex<String, DeclaredObject> nodesByUid =
+      new InvertedIndex<>(node -> uid(node));
+  private final InvertedIndex<IpAddress, DeclaredObject> edgesByAddress =
+      new InvertedIndex<>(node -> edgeAddresses(node));
+  private final InvertedIndex<String, DeclaredObject> communitiesByNode =
+      new InvertedIndex<>(community -> memberKeys(community));
+  private final InvertedIndex<IpAddress, DeclaredObject> servicesByExternalAddress =
+      new InvertedIndex<>(service -> externalAddresses(service));
 
-    /** Continues from the declared and the accepted objects of a stable assembly. */
-    IncrementalTopologyAssembly(
-            String source,
-            OfFabric fabric,
-            IntentSourceReadResult.Snapshot read,
-            LastGoodObjects good) {
-        this.source = source;
-        this.fabric = fabric;
-        this.connectorKeys =
-                fabric.connectors().stream()
-                        .map(connector -> DeclaredObject.key("Node", connector.node().value()))
-                        .collect(Collectors.toSet());
-        this.isSourceComplete =
-                read.ofKinds(List.of(IntentObjectKind.FABRIC)).equals(List.of(fabric))
-                        && read.rejections().stream()
-                                .noneMatch(each ->
-                                        each.key().isEmpty()
-                                                || each.restriction()
-                                                        instanceof
-                                                        RejectedChangeAccessRemoval.NodeDeleted);
-        for (var kind : List.of(IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)) {
-            var declared = read.byTitle(kind);
-            read.rejections().stream()
-                    .filter(each -> each.restriction() != null || !declared.containsKey(each.key()))
-                    .map(IntentSourceReadResult.Rejection::key)
-                    .filter(key -> key.startsWith(kind.keyPrefix()))
-                    .forEach(unsettled::add);
-            declared.forEach((key, object) -> {
-                if (!object.equals(good.get(key))) {
-                    unsettled.add(key);
-                    contestedCidrs.addAll(podCidrs(object));
-                    contestedUids.addAll(uid(object));
-                }
-            });
-            good.ofKind(kind).keySet().stream()
-                    .filter(key -> !declared.containsKey(key))
-                    .forEach(unsettled::add);
+  /** Continues from the declared and the accepted objects of a stable assembly. */
+  IncrementalTopologyAssembly(
+      String source, OfFabric fabric, IntentSourceReadResult.Snapshot read, LastGoodObjects good) {
+    this.source = source;
+    this.fabric = fabric;
+    this.connectorKeys =
+        fabric.connectors().stream()
+            .map(connector -> DeclaredObject.key("Node", connector.node().value()))
+            .collect(Collectors.toSet());
+    this.isSourceComplete =
+        read.ofKinds(List.of(IntentObjectKind.FABRIC)).equals(List.of(fabric))
+            && read.rejections().stream()
+                .noneMatch(each ->
+                    each.key().isEmpty()
+                        || each.restriction() instanceof RejectedChangeAccessRemoval.NodeDeleted);
+    for (var kind : List.of(IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)) {
+      var declared = read.byTitle(kind);
+      read.rejections().stream()
+          .filter(each -> each.restriction() != null || !declared.containsKey(each.key()))
+          .map(IntentSourceReadResult.Rejection::key)
+          .filter(key -> key.startsWith(kind.keyPrefix()))
+          .forEach(unsettled::add);
+      declared.forEach((key, object) -> {
+        if (!object.equals(good.get(key))) {
+          unsettled.add(key);
+          contestedCidrs.addAll(podCidrs(object));
+          contestedUids.addAll(uid(object));
         }
-        for (var block : good.ofKinds(List.of(IntentObjectKind.BLOCK))) {
-            contestedCidrs.add(((OfCalicoBlock) block).cidr().value());
+      });
+      good.ofKind(kind).keySet().stream()
+          .filter(key -> !declared.containsKey(key))
+          .forEach(unsettled::add);
+    }
+    for (var block : good.ofKinds(List.of(IntentObjectKind.BLOCK))) {
+      contestedCidrs.add(((OfCalicoBlock) block).cidr().value());
+    }
+  }
+
+  /**
+   * Returns the result with updated nodes and Communities, or null if all objects must be assembled
+   * again. The Services of the result are unchanged.
+   *
+   * @param changed the keys of the Nodes and Communities whose declarations have changed
+   * @param good the objects of the result, with those declarations
+   */
+  IntentResult.@Nullable Loaded update(
+      List<String> changed, IntentResult.Loaded result, LastGoodObjects good) {
+    var old = result.good();
+    if (!isSourceComplete || !changed.stream().allMatch(key -> isLocal(key, old, good))) {
+      return null;
+    }
+    var affected = affectedBy(changed, old, good);
+    var keys = withReferences(affected, old, good);
+    if (keys.stream().anyMatch(unsettled::contains)) {
+      return null;
+    }
+    var last = subset(old, keys);
+    var before = IntentAssembler.assembleSubset(source, last, last);
+    var after = IntentAssembler.assembleSubset(source, subset(good, keys), last);
+    if (before == null || after == null) {
+      return null;
+    }
+    var errors = new TreeSet<>(result.errors());
+    IncrementalIntentAssembly.replaceErrors(
+        errors, new TreeSet<>(before.errors()), new TreeSet<>(after.errors()));
+    return new IntentResult.Loaded(
+        replace(result.intent(), affected, after.intent()), List.copyOf(errors), good);
+  }
+
+  /** Returns whether a change conflicts with nothing and leaves the fabric's settings alone. */
+  private boolean isLocal(String key, LastGoodObjects old, LastGoodObjects good) {
+    var before = old.get(key);
+    var now = good.get(key);
+    if (!(before instanceof OfNode) && !(now instanceof OfNode)) {
+      return true;
+    }
+    // The warning about a connector without an address depends on the number of nodes.
+    boolean changesWarning =
+        (before == null || now == null)
+            && !fabric.connectors().stream().allMatch(Connector::isPublic);
+    boolean hasSameSettings =
+        before instanceof OfNode one
+            && now instanceof OfNode other
+            && one.settings().equals(other.settings());
+    return (hasSameSettings || !connectorKeys.contains(key))
+        && !changesWarning
+        && cloudSettings(before).equals(cloudSettings(now))
+        && !isContested(before)
+        && !isContested(now)
+        && !hasConflict(before, now, good.ofKind(IntentObjectKind.NODE))
+        && !changesExternalAddress(before, now, good);
+  }
+
+  /** Returns the properties of a cloud node from which the fabric's settings are derived. */
+  private List<Object> cloudSettings(@Nullable DeclaredObject object) {
+    return object instanceof OfNode node && !node.isEdge()
+        ? List.of(
+            node.node().roles(),
+            podCidrs(node),
+            node.node().cloudAccess().addresses(),
+            node.node().publicAddresses(),
+            node.hosts().toList(),
+            node.node().publicPort())
+        : List.of();
+  }
+
+  private boolean isContested(@Nullable DeclaredObject node) {
+    return uid(node).stream().anyMatch(contestedUids::contains)
+        || podCidrs(node).stream().anyMatch(cidr -> cidr.overlapsAny(contestedCidrs));
+  }
+
+  /** Returns whether a new uid or pod CIDR of a node is also used by another node. */
+  private boolean hasConflict(
+      @Nullable DeclaredObject before,
+      @Nullable DeclaredObject now,
+      PersistentSortedMap<String, DeclaredObject> nodes) {
+    for (var uid : uid(now)) {
+      if (!uid(before).contains(uid) && nodesByUid.keys(nodes, uid).size() > 1) {
+        return true;
+      }
+    }
+    for (var cidr : podCidrs(now)) {
+      if (!podCidrs(before).contains(cidr)) {
+        // If any CIDRs overlap, two of them are neighbours, and one of those is new.
+        var all = nodesByPodCidr.terms(nodes);
+        if (nodesByPodCidr.keys(nodes, cidr).size() > 1
+            || Stream.of(all.lower(cidr), all.higher(cidr))
+                .anyMatch(other -> other != null && other.overlaps(cidr))) {
+          return true;
         }
+      }
     }
+    return false;
+  }
 
-    /**
-     * Returns the result with updated nodes and Communities, or null if all objects must be
-     * assembled again. The Services of the result are unchanged.
-     *
-     * @param changed the keys of the Nodes and Communities whose declarations have changed
-     * @param good the objects of the result, with those declarations
-     */
-    IntentResult.@Nullable Loaded update(
-            List<String> changed, IntentResult.Loaded result, LastGoodObjects good) {
-        var old = result.good();
-        if (!isSourceComplete || !changed.stream().allMatch(key -> isLocal(key, old, good))) {
-            return null;
+  /** Returns whether a node gains or loses an address at which a Service is exposed. */
+  private boolean changesExternalAddress(
+      @Nullable DeclaredObject before, @Nullable DeclaredObject now, LastGoodObjects good) {
+    var earlier = allAddresses(before, good);
+    var current = allAddresses(now, good);
+    var services = good.ofKind(IntentObjectKind.SERVICE);
+    return Stream.concat(earlier.stream(), current.stream())
+        .filter(address -> earlier.contains(address) != current.contains(address))
+        .anyMatch(address -> !servicesByExternalAddress.keys(services, address).isEmpty());
+  }
+
+  /** Returns the keys of the changed objects and of the objects whose results depend on them. */
+  private Set<String> affectedBy(List<String> changed, LastGoodObjects old, LastGoodObjects good) {
+    var affected = new HashSet<>(changed);
+    var addresses = new HashSet<IpAddress>();
+    for (var key : changed) {
+      var before = old.get(key);
+      var now = good.get(key);
+      if (before == null || now == null) {
+        affected.addAll(communitiesByNode.keys(good.ofKind(IntentObjectKind.COMMUNITY), key));
+      }
+      if (!edgeAddresses(before).equals(edgeAddresses(now))) {
+        addresses.addAll(edgeAddresses(before));
+        addresses.addAll(edgeAddresses(now));
+      }
+    }
+    // An edge may use an address only while no other edge reports it.
+    for (var version : List.of(old, good)) {
+      for (var address : addresses) {
+        var edges = edgesByAddress.keys(version.ofKind(IntentObjectKind.NODE), address);
+        if (edges.size() == 1) {
+          affected.addAll(edges);
         }
-        var affected = affectedBy(changed, old, good);
-        var keys = withReferences(affected, old, good);
-        if (keys.stream().anyMatch(unsettled::contains)) {
-            return null;
-        }
-        var last = subset(old, keys);
-        var before = IntentAssembler.assembleSubset(source, last, last);
-        var after = IntentAssembler.assembleSubset(source, subset(good, keys), last);
-        if (before == null || after == null) {
-            return null;
-        }
-        var errors = new TreeSet<>(result.errors());
-        IncrementalIntentAssembly.replaceErrors(
-                errors, new TreeSet<>(before.errors()), new TreeSet<>(after.errors()));
-        return new IntentResult.Loaded(
-                replace(result.intent(), affected, after.intent()), List.copyOf(errors), good);
+      }
     }
+    return affected;
+  }
 
-    /** Returns whether a change conflicts with nothing and leaves the fabric's settings alone. */
-    private boolean isLocal(String key, LastGoodObjects old, LastGoodObjects good) {
-        var before = old.get(key);
-        var now = good.get(key);
-        if (!(before instanceof OfNode) && !(now instanceof OfNode)) {
-            return true;
-        }
-        // The warning about a connector without an address depends on the number of nodes.
-        boolean changesWarning =
-                (before == null || now == null)
-                        && !fabric.connectors().stream().allMatch(Connector::isPublic);
-        boolean hasSameSettings =
-                before instanceof OfNode one
-                        && now instanceof OfNode other
-                        && one.settings().equals(other.settings());
-        return (hasSameSettings || !connectorKeys.contains(key))
-                && !changesWarning
-                && cloudSettings(before).equals(cloudSettings(now))
-                && !isContested(before)
-                && !isContested(now)
-                && !hasConflict(before, now, good.ofKind(IntentObjectKind.NODE))
-                && !changesExternalAddress(before, now, good);
+  /** Returns the keys of all objects on which the results of the affected objects depend. */
+  private Set<String> withReferences(
+      Set<String> affected, LastGoodObjects old, LastGoodObjects good) {
+    var keys = new HashSet<>(affected);
+    var kinds = EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.CLUSTER);
+    keys.addAll(connectorKeys);
+    for (var key : affected) {
+      var now = good.get(key);
+      keys.addAll(memberKeys(old.get(key)));
+      keys.addAll(memberKeys(now));
+      for (var address : edgeAddresses(now)) {
+        edgesByAddress.keys(good.ofKind(IntentObjectKind.NODE), address).stream()
+            .limit(2)
+            .forEach(keys::add);
+      }
+      if (now instanceof OfNode node && !node.isEdge()) {
+        kinds.addAll(List.of(IntentObjectKind.POOL, IntentObjectKind.BLOCK));
+      }
     }
+    kinds.forEach(kind -> keys.addAll(good.ofKind(kind).keySet()));
+    return keys;
+  }
 
-    /** Returns the properties of a cloud node from which the fabric's settings are derived. */
-    private List<Object> cloudSettings(@Nullable DeclaredObject object) {
-        return object instanceof OfNode node && !node.isEdge()
-                ? List.of(
-                        node.node().roles(),
-                        podCidrs(node),
-                        node.node().cloudAccess().addresses(),
-                        node.node().publicAddresses(),
-                        node.hosts().toList(),
-                        node.node().publicPort())
-                : List.of();
-    }
+  private static LastGoodObjects subset(LastGoodObjects all, Set<String> keys) {
+    var objects = new TreeMap<String, DeclaredObject>();
+    keys.forEach(key -> objects.compute(key, (_, _) -> all.objects().get(key)));
+    return new LastGoodObjects(objects, all.hosts());
+  }
 
-    private boolean isContested(@Nullable DeclaredObject node) {
-        return uid(node).stream().anyMatch(contestedUids::contains)
-                || podCidrs(node).stream().anyMatch(cidr -> cidr.overlapsAny(contestedCidrs));
+  /** Returns an intent in which some nodes and Communities are those of another intent. */
+  private static Intent replace(Intent intent, Set<String> keys, Intent other) {
+    var nodes = PersistentSortedMap.copyOf(intent.nodes());
+    var communities = PersistentSortedMap.copyOf(intent.communities());
+    var clusterSet = intent.clusterSet();
+    var labels = PersistentSortedMap.copyOf(intent.nodeLabels());
+    for (var key : keys) {
+      var name = key.substring(key.indexOf(' ') + 1);
+      if (key.startsWith(IntentObjectKind.NODE.keyPrefix())) {
+        nodes = nodes.with(name, other.nodes().get(name));
+        labels = labels.with(name, other.nodeLabels().get(name));
+      } else {
+        communities = communities.with(name, other.communities().get(name));
+        clusterSet = clusterSet.withCommunity(name, other.clusterSet().communities().get(name));
+      }
     }
+    return new Intent(
+        intent.fabric(),
+        nodes,
+        communities,
+        intent.services(),
+        clusterSet,
+        intent.policies(),
+        labels,
+        intent.revokeAfterOffline());
+  }
 
-    /** Returns whether a new uid or pod CIDR of a node is also used by another node. */
-    private boolean hasConflict(
-            @Nullable DeclaredObject before,
-            @Nullable DeclaredObject now,
-            PersistentSortedMap<String, DeclaredObject> nodes) {
-        for (var uid : uid(now)) {
-            if (!uid(before).contains(uid) && nodesByUid.keys(nodes, uid).size() > 1) {
-                return true;
-            }
-        }
-        for (var cidr : podCidrs(now)) {
-            if (!podCidrs(before).contains(cidr)) {
-                // If any CIDRs overlap, two of them are neighbours, and one of those is new.
-                var all = nodesByPodCidr.terms(nodes);
-                if (nodesByPodCidr.keys(nodes, cidr).size() > 1
-                        || Stream.of(all.lower(cidr), all.higher(cidr))
-                                .anyMatch(other -> other != null && other.overlaps(cidr))) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
+  private List<Cidr> podCidrs(@Nullable DeclaredObject object) {
+    return object instanceof OfNode node
+        ? node.podCidrsUnder(fabric.cni()).stream().map(ValueWithLocation::value).toList()
+        : List.of();
+  }
 
-    /** Returns whether a node gains or loses an address at which a Service is exposed. */
-    private boolean changesExternalAddress(
-            @Nullable DeclaredObject before, @Nullable DeclaredObject now, LastGoodObjects good) {
-        var earlier = allAddresses(before, good);
-        var current = allAddresses(now, good);
-        var services = good.ofKind(IntentObjectKind.SERVICE);
-        return Stream.concat(earlier.stream(), current.stream())
-                .filter(address -> earlier.contains(address) != current.contains(address))
-                .anyMatch(address -> !servicesByExternalAddress.keys(services, address).isEmpty());
-    }
+  private static List<String> uid(@Nullable DeclaredObject object) {
+    return object instanceof OfNode node && !node.node().uid().isEmpty()
+        ? List.of(node.node().uid())
+        : List.of();
+  }
 
-    /** Returns the keys of the changed objects and of the objects whose results depend on them. */
-    private Set<String> affectedBy(
-            List<String> changed, LastGoodObjects old, LastGoodObjects good) {
-        var affected = new HashSet<>(changed);
-        var addresses = new HashSet<IpAddress>();
-        for (var key : changed) {
-            var before = old.get(key);
-            var now = good.get(key);
-            if (before == null || now == null) {
-                affected.addAll(
-                        communitiesByNode.keys(good.ofKind(IntentObjectKind.COMMUNITY), key));
-            }
-            if (!edgeAddresses(before).equals(edgeAddresses(now))) {
-                addresses.addAll(edgeAddresses(before));
-                addresses.addAll(edgeAddresses(now));
-            }
-        }
-        // An edge may use an address only while no other edge reports it.
-        for (var version : List.of(old, good)) {
-            for (var address : addresses) {
-                var edges = edgesByAddress.keys(version.ofKind(IntentObjectKind.NODE), address);
-                if (edges.size() == 1) {
-                    affected.addAll(edges);
-                }
-            }
-        }
-        return affected;
-    }
+  private static Set<IpAddress> edgeAddresses(@Nullable DeclaredObject object) {
+    return object instanceof OfNode node && node.isEdge()
+        ? node.node().cloudAccess().addresses()
+        : Set.of();
+  }
 
-    /** Returns the keys of all objects on which the results of the affected objects depend. */
-    private Set<String> withReferences(
-            Set<String> affected, LastGoodObjects old, LastGoodObjects good) {
-        var keys = new HashSet<>(affected);
-        var kinds = EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.CLUSTER);
-        keys.addAll(connectorKeys);
-        for (var key : affected) {
-            var now = good.get(key);
-            keys.addAll(memberKeys(old.get(key)));
-            keys.addAll(memberKeys(now));
-            for (var address : edgeAddresses(now)) {
-                edgesByAddress.keys(good.ofKind(IntentObjectKind.NODE), address).stream()
-                        .limit(2)
-                        .forEach(keys::add);
-            }
-            if (now instanceof OfNode node && !node.isEdge()) {
-                kinds.addAll(List.of(IntentObjectKind.POOL, IntentObjectKind.BLOCK));
-            }
-        }
-        kinds.forEach(kind -> keys.addAll(good.ofKind(kind).keySet()));
-        return keys;
+  private static Set<IpAddress> allAddresses(
+      @Nullable DeclaredObject object, LastGoodObjects good) {
+    var addresses = new HashSet<IpAddress>();
+    if (object instanceof OfNode node) {
+      addresses.addAll(node.node().cloudAccess().addresses());
+      addresses.addAll(node.node().publicAddresses());
+      node.hosts().forEach(host -> addresses.addAll(good.hosts().getOrDefault(host, List.of())));
     }
+    return addresses;
+  }
 
-    private static LastGoodObjects subset(LastGoodObjects all, Set<String> keys) {
-        var objects = new TreeMap<String, DeclaredObject>();
-        keys.forEach(key -> objects.compute(key, (_, _) -> all.objects().get(key)));
-        return new LastGoodObjects(objects, all.hosts());
-    }
+  /** Returns the keys of the Nodes that the members may name, with or without a cluster name. */
+  private static List<String> memberKeys(@Nullable DeclaredObject object) {
+    return object instanceof OfCommunity community
+        ? community.members().stream()
+            .map(ValueWithLocation::value)
+            .flatMap(member -> Stream.of(member, member.substring(member.indexOf('.') + 1)))
+            .map(name -> DeclaredObject.key("Node", name))
+            .toList()
+        : List.of();
+  }
 
-    /** Returns an intent in which some nodes and Communities are those of another intent. */
-    private static Intent replace(Intent intent, Set<String> keys, Intent other) {
-        var nodes = PersistentSortedMap.copyOf(intent.nodes());
-        var communities = PersistentSortedMap.copyOf(intent.communities());
-        var clusterSet = intent.clusterSet();
-        var labels = PersistentSortedMap.copyOf(intent.nodeLabels());
-        for (var key : keys) {
-            var name = key.substring(key.indexOf(' ') + 1);
-            if (key.startsWith(IntentObjectKind.NODE.keyPrefix())) {
-                nodes = nodes.with(name, other.nodes().get(name));
-                labels = labels.with(name, other.nodeLabels().get(name));
-            } else {
-                communities = communities.with(name, other.communities().get(name));
-                clusterSet =
-                        clusterSet.withCommunity(name, other.clusterSet().communities().get(name));
-            }
-        }
-        return new Intent(
-                intent.fabric(),
-                nodes,
-                communities,
-                intent.services(),
-                clusterSet,
-                intent.policies(),
-                labels,
-                intent.revokeAfterOffline());
-    }
-
-    private List<Cidr> podCidrs(@Nullable DeclaredObject object) {
-        return object instanceof OfNode node
-                ? node.podCidrsUnder(fabric.cni()).stream().map(ValueWithLocation::value).toList()
-                : List.of();
-    }
-
-    private static List<String> uid(@Nullable DeclaredObject object) {
-        return object instanceof OfNode node && !node.node().uid().isEmpty()
-                ? List.of(node.node().uid())
-                : List.of();
-    }
-
-    private static Set<IpAddress> edgeAddresses(@Nullable DeclaredObject object) {
-        return object instanceof OfNode node && node.isEdge()
-                ? node.node().cloudAccess().addresses()
-                : Set.of();
-    }
-
-    private static Set<IpAddress> allAddresses(
-            @Nullable DeclaredObject object, LastGoodObjects good) {
-        var addresses = new HashSet<IpAddress>();
-        if (object instanceof OfNode node) {
-            addresses.addAll(node.node().cloudAccess().addresses());
-            addresses.addAll(node.node().publicAddresses());
-            node.hosts()
-                    .forEach(host -> addresses.addAll(good.hosts().getOrDefault(host, List.of())));
-        }
-        return addresses;
-    }
-
-    /** Returns the keys of the Nodes that the members may name, with or without a cluster name. */
-    private static List<String> memberKeys(@Nullable DeclaredObject object) {
-        return object instanceof OfCommunity community
-                ? community.members().stream()
-                        .map(ValueWithLocation::value)
-                        .flatMap(member ->
-                                Stream.of(member, member.substring(member.indexOf('.') + 1)))
-                        .map(name -> DeclaredObject.key("Node", name))
-                        .toList()
-                : List.of();
-    }
-
-    private static List<IpAddress> externalAddresses(DeclaredObject object) {
-        var exposure = ((OfService) object).spec().exposure();
-        return Immutable.concat(exposure.externalIps(), exposure.loadBalancerIps());
-    }
+  private static List<IpAddress> externalAddresses(DeclaredObject object) {
+    var exposure = ((OfService) object).spec().exposure();
+    return Immutable.concat(exposure.externalIps(), exposure.loadBalancerIps());
+  }
 }

@@ -11,58 +11,56 @@ import java.util.List;
  * fabric.
  */
 public sealed interface IntentResult {
-    /**
-     * A successfully assembled intent, with the errors for any objects that were rejected.
-     *
-     * @param errors the errors, sorted by file and line
-     * @param good the objects that the intent was assembled from
-     */
-    record Loaded(Intent intent, List<ManifestError> errors, LastGoodObjects good)
-            implements IntentResult {
-        public Loaded {
-            errors = List.copyOf(errors);
-        }
+  /**
+   * A successfully assembled intent, with the errors for any objects that were rejected.
+   *
+   * @param errors the errors, sorted by file and line
+   * @param good the objects that the intent was assembled from
+   */
+  record Loaded(Intent intent, List<ManifestError> errors, LastGoodObjects good)
+      implements IntentResult {
+    public Loaded {
+      errors = List.copyOf(errors);
     }
+  }
 
-    /**
-     * Indicates that no intent could be assembled from the manifests. The errors are sorted by file
-     * and line.
-     */
-    record Rejected(List<ManifestError> errors) implements IntentResult {
-        public Rejected {
-            errors = errors.stream().sorted().toList();
-        }
+  /**
+   * Indicates that no intent could be assembled from the manifests. The errors are sorted by file
+   * and line.
+   */
+  record Rejected(List<ManifestError> errors) implements IntentResult {
+    public Rejected {
+      errors = errors.stream().sorted().toList();
     }
+  }
 
-    /**
-     * Indicates that no consistent snapshot of the source could be read, for example because the
-     * directory is missing, has no manifests, or changes continuously.
-     */
-    record Unreadable(String reason) implements IntentResult {}
+  /**
+   * Indicates that no consistent snapshot of the source could be read, for example because the
+   * directory is missing, has no manifests, or changes continuously.
+   */
+  record Unreadable(String reason) implements IntentResult {}
 
-    /** Returns the errors in the manifests, or an empty list if the source could not be read. */
-    default List<ManifestError> errors() {
-        return List.of();
-    }
+  /** Returns the errors in the manifests, or an empty list if the source could not be read. */
+  default List<ManifestError> errors() {
+    return List.of();
+  }
 
-    /** Returns a loaded result with additional errors. Other results are returned unchanged. */
-    default IntentResult with(List<ManifestError> more) {
-        return this instanceof Loaded(var intent, var errors, var good)
-                ? new Loaded(intent, Immutable.concat(errors, more), good)
-                : this;
-    }
+  /** Returns a loaded result with additional errors. Other results are returned unchanged. */
+  default IntentResult with(List<ManifestError> more) {
+    return this instanceof Loaded(var intent, var errors, var good)
+        ? new Loaded(intent, Immutable.concat(errors, more), good)
+        : this;
+  }
 
-    /** Returns the errors for which validation fails, which are all errors except warnings. */
-    default List<ManifestError> validationErrors() {
-        return errors().stream().filter(error -> !error.isWarning()).toList();
-    }
+  /** Returns the errors for which validation fails, which are all errors except warnings. */
+  default List<ManifestError> validationErrors() {
+    return errors().stream().filter(error -> !error.isWarning()).toList();
+  }
 
-    /**
-     * Returns this result, or a {@link Rejected} result if a loaded intent has validation errors.
-     */
-    default IntentResult strict() {
-        return this instanceof Loaded && !validationErrors().isEmpty()
-                ? new Rejected(validationErrors())
-                : this;
-    }
+  /** Returns this result, or a {@link Rejected} result if a loaded intent has validation errors. */
+  default IntentResult strict() {
+    return this instanceof Loaded && !validationErrors().isEmpty()
+        ? new Rejected(validationErrors())
+        : this;
+  }
 }

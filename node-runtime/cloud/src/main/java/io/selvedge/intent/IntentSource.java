@@ -13,9 +13,9 @@ import java.util.function.Consumer;
  * never reports a read failure as a deletion.
  */
 public interface IntentSource extends AutoCloseable {
-    /** Starts watching the source and notifying the listener. Call this method at most once. */
-    void start(Consumer<IntentSourceReadResult> listener);
+  /** Starts watching the source and notifying the listener. Call this method at most once. */
+  void start(Consumer<IntentSourceReadResult> listener);
 
-    @Override
-    void close();
+  @Override
+  void close();
 }

@@ -10,71 +10,68 @@ import java.util.List;
 
 /** Creates Kubernetes objects as JSON, and reads their common fields. A missing text is empty. */
 public final class KubeObjects {
-    private KubeObjects() {}
+  private KubeObjects() {}
 
-    /** Creates an object with the name {@code NAME} or {@code NAMESPACE/NAME}. */
-    public static ObjectNode create(String apiVersion, String kind, String name) {
-        var object =
-                JsonNodeFactory.instance
-                        .objectNode()
-                        .put("apiVersion", apiVersion)
-                        .put("kind", kind);
-        int slash = name.indexOf('/');
-        var metadata = object.putObject("metadata").put("name", name.substring(slash + 1));
-        if (slash > 0) {
-            metadata.put("namespace", name.substring(0, slash));
-        }
-        return object;
+  /** Creates an object with the name {@code NAME} or {@code NAMESPACE/NAME}. */
+  public static ObjectNode create(String apiVersion, String kind, String name) {
+    var object =
+        JsonNodeFactory.instance.objectNode().put("apiVersion", apiVersion).put("kind", kind);
+    int slash = name.indexOf('/');
+    var metadata = object.putObject("metadata").put("name", name.substring(slash + 1));
+    if (slash > 0) {
+      metadata.put("namespace", name.substring(0, slash));
     }
+    return object;
+  }
 
-    public static ObjectNode create(ApiKind kind, String name) {
-        return create(kind.apiVersion(), kind.kindName(), name);
-    }
+  public static ObjectNode create(ApiKind kind, String name) {
+    return create(kind.apiVersion(), kind.kindName(), name);
+  }
 
-    public static String kind(JsonNode object) {
-        return object.path("kind").asText();
-    }
+  public static String kind(JsonNode object) {
+    return object.path("kind").asText();
+  }
 
-    public static String name(JsonNode object) {
-        return object.at("/metadata/name").asText();
-    }
+  public static String name(JsonNode object) {
+    return object.at("/metadata/name").asText();
+  }
 
-    public static String namespace(JsonNode object) {
-        return object.at("/metadata/namespace").asText();
-    }
+  public static String namespace(JsonNode object) {
+    return object.at("/metadata/namespace").asText();
+  }
 
-    public static JsonNode labels(JsonNode object) {
-        return object.at("/metadata/labels");
-    }
+  public static JsonNode labels(JsonNode object) {
+    return object.at("/metadata/labels");
+  }
 
-    public static String label(JsonNode object, String key) {
-        return labels(object).path(key).asText();
-    }
+  public static String label(JsonNode object, String key) {
+    return labels(object).path(key).asText();
+  }
 
-    public static String annotation(JsonNode object, String key) {
-        return object.at("/metadata/annotations").path(key).asText();
-    }
+  public static String annotation(JsonNode object, String key) {
+    return object.at("/metadata/annotations").path(key).asText();
+  }
 
-    public static boolean isTerminating(JsonNode object) {
-        return object.path("metadata").hasNonNull("deletionTimestamp");
-    }
+  public static boolean isTerminating(JsonNode object) {
+    return object.path("metadata").hasNonNull("deletionTimestamp");
+  }
 
-    /** Returns the status condition of the given type, or a missing node. */
-    public static JsonNode condition(JsonNode object, String type) {
-        for (var each : object.at("/status/conditions")) {
-            if (each.path("type").asText().equals(type)) {
-                return each;
-            }
-        }
-        return MissingNode.getInstance();
+  /** Returns the status condition of the given type, or a missing node. */
+  public static JsonNode condition(JsonNode object, String type) {
+    for (var each : object.at("/status/conditions")) {
+      if (each.path("type").asText().equals(type)) {
+        return each;
+      }
     }
+    return MissingNode.getInstance();
+  }
 
-    public static boolean isTrue(JsonNode object, String conditionType) {
-        return condition(object, conditionType).path("status").asText().equals("True");
-    }
+  public static boolean isTrue(JsonNode object, String conditionType) {
+    return condition(object, conditionType).path("status").asText().equals("True");
+  }
 
-    /** Returns the items of an array of strings. */
-    public static List<String> texts(JsonNode array) {
-        return array.valueStream().map(JsonNode::asText).toList();
-    }
+  /** Returns the items of an array of strings. */
+  public static List<String> texts(JsonNode array) {
+    return array.valueStream().map(JsonNode::asText).toList();
+  }
 }

@@ -21,44 +21,43 @@ import org.jspecify.annotations.Nullable;
  * @param nodes returns the Node with a given name, or null if there is none
  */
 record LanDeviceEndpointDetector(
-        Collection<Cidr> clusterCidrs, Function<String, @Nullable OfNode> nodes) {
-    /** Returns the service with its devices flagged, or the same object if it has no devices. */
-    ServiceIntent flag(ServiceIntent service) {
-        boolean hasSelector = !service.spec().options().selector().isEmpty();
-        var changed = new TreeMap<String, SortedSet<Pod>>();
-        service.podsByNode()
-                .forEach((node, pods) -> {
-                    for (var pod : pods) {
-                        if ((pod.name().isEmpty() || !hasSelector) && isDevice(node, pod)) {
-                            var flagged = changed.computeIfAbsent(node, _ -> new TreeSet<>(pods));
-                            flagged.remove(pod);
-                            flagged.add(
-                                    pod.withAttributes(
-                                            pod.attributes().withFlag(EndpointFlag.LAN_DEVICE)));
-                        }
-                    }
-                });
-        if (changed.isEmpty()) {
-            return service;
-        }
-        service.podsByNode().forEach(changed::putIfAbsent);
-        return new ServiceIntent(service.spec(), changed);
+    Collection<Cidr> clusterCidrs, Function<String, @Nullable OfNode> nodes) {
+  /** Returns the service with its devices flagged, or the same object if it has no devices. */
+  ServiceIntent flag(ServiceIntent service) {
+    boolean hasSelector = !service.spec().options().selector().isEmpty();
+    var changed = new TreeMap<String, SortedSet<Pod>>();
+    service
+        .podsByNode()
+        .forEach((node, pods) -> {
+          for (var pod : pods) {
+            if ((pod.name().isEmpty() || !hasSelector) && isDevice(node, pod)) {
+              var flagged = changed.computeIfAbsent(node, _ -> new TreeSet<>(pods));
+              flagged.remove(pod);
+              flagged.add(pod.withAttributes(pod.attributes().withFlag(EndpointFlag.LAN_DEVICE)));
+            }
+          }
+        });
+    if (changed.isEmpty()) {
+      return service;
     }
+    service.podsByNode().forEach(changed::putIfAbsent);
+    return new ServiceIntent(service.spec(), changed);
+  }
 
-    /**
-     * Returns whether an endpoint is a device. If the Node declares no address, an endpoint that
-     * names a pod is assumed to be in the host network.
-     */
-    private boolean isDevice(String nodeName, Pod pod) {
-        var address = pod.address();
-        if (address == null || address.isWithin(clusterCidrs)) {
-            return false;
-        }
-        var node = nodes.apply(nodeName);
-        if (node == null || node.node().publicAddresses().contains(address)) {
-            return false;
-        }
-        var internal = node.node().cloudAccess().addresses();
-        return !internal.contains(address) && (pod.name().isEmpty() || !internal.isEmpty());
+  /**
+   * Returns whether an endpoint is a device. If the Node declares no address, an endpoint that
+   * names a pod is assumed to be in the host network.
+   */
+  private boolean isDevice(String nodeName, Pod pod) {
+    var address = pod.address();
+    if (address == null || address.isWithin(clusterCidrs)) {
+      return false;
     }
+    var node = nodes.apply(nodeName);
+    if (node == null || node.node().publicAddresses().contains(address)) {
+      return false;
+    }
+    var internal = node.node().cloudAccess().addresses();
+    return !internal.contains(address) && (pod.name().isEmpty() || !internal.isEmpty());
+  }
 }

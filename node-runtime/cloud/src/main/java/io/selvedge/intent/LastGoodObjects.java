@@ -17,72 +17,69 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the resolved addresses of each DNS host name
  */
 public record LastGoodObjects(
-        SortedMap<String, DeclaredObject> objects, SortedMap<String, List<IpAddress>> hosts) {
-    public static final LastGoodObjects EMPTY =
-            new LastGoodObjects(new TreeMap<>(), new TreeMap<>());
+    SortedMap<String, DeclaredObject> objects, SortedMap<String, List<IpAddress>> hosts) {
+  public static final LastGoodObjects EMPTY = new LastGoodObjects(new TreeMap<>(), new TreeMap<>());
 
-    public LastGoodObjects {
-        objects = PersistentSortedMap.copyOf(objects);
-        hosts = PersistentSortedMap.copyOf(hosts);
-    }
+  public LastGoodObjects {
+    objects = PersistentSortedMap.copyOf(objects);
+    hosts = PersistentSortedMap.copyOf(hosts);
+  }
 
-    /** Returns a copy with the same objects and the given addresses of DNS host names. */
-    public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
-        return addresses.equals(hosts) ? this : new LastGoodObjects(objects, addresses);
-    }
+  /** Returns a copy with the same objects and the given addresses of DNS host names. */
+  public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
+    return addresses.equals(hosts) ? this : new LastGoodObjects(objects, addresses);
+  }
 
-    /**
-     * Returns either the objects for {@linkplain IntentObjectKind#isForPolicies network policies}
-     * or all other objects.
-     */
-    public LastGoodObjects part(boolean forPolicies) {
-        var part = new TreeMap<String, DeclaredObject>();
-        for (var kind : IntentObjectKind.values()) {
-            if (kind.isForPolicies() == forPolicies) {
-                part.putAll(ofKind(kind));
-            }
-        }
-        return new LastGoodObjects(part, hosts);
+  /**
+   * Returns either the objects for {@linkplain IntentObjectKind#isForPolicies network policies} or
+   * all other objects.
+   */
+  public LastGoodObjects part(boolean forPolicies) {
+    var part = new TreeMap<String, DeclaredObject>();
+    for (var kind : IntentObjectKind.values()) {
+      if (kind.isForPolicies() == forPolicies) {
+        part.putAll(ofKind(kind));
+      }
     }
+    return new LastGoodObjects(part, hosts);
+  }
 
-    /** Returns a copy with one object set, or removed if it is null. */
-    LastGoodObjects withObject(String key, @Nullable DeclaredObject object) {
-        return new LastGoodObjects(index().with(key, object), hosts);
-    }
+  /** Returns a copy with one object set, or removed if it is null. */
+  LastGoodObjects withObject(String key, @Nullable DeclaredObject object) {
+    return new LastGoodObjects(index().with(key, object), hosts);
+  }
 
-    /**
-     * Returns the keys of the objects that were added, removed or changed since an earlier state.
-     */
-    public List<String> changedKeys(LastGoodObjects earlier) {
-        return index().changedKeys(earlier.index());
-    }
+  /** Returns the keys of the objects that were added, removed or changed since an earlier state. */
+  public List<String> changedKeys(LastGoodObjects earlier) {
+    return index().changedKeys(earlier.index());
+  }
 
-    /** Returns the declarations of some kinds, without visiting the others. */
-    public List<DeclaredObject> ofKinds(List<IntentObjectKind> kinds) {
-        return kinds.stream().flatMap(kind -> ofKind(kind).values().stream()).toList();
-    }
+  /** Returns the declarations of some kinds, without visiting the others. */
+  public List<DeclaredObject> ofKinds(List<IntentObjectKind> kinds) {
+    return kinds.stream().flatMap(kind -> ofKind(kind).values().stream()).toList();
+  }
 
-    /** Returns the objects of one kind by their keys, in logarithmic time. */
-    public PersistentSortedMap<String, DeclaredObject> ofKind(IntentObjectKind kind) {
-        return PersistentSortedMap.withPrefix(index(), kind.keyPrefix());
-    }
+  /** Returns the objects of one kind by their keys, in logarithmic time. */
+  public PersistentSortedMap<String, DeclaredObject> ofKind(IntentObjectKind kind) {
+    return PersistentSortedMap.withPrefix(index(), kind.keyPrefix());
+  }
 
-    /** Returns the declaration with the given key, or null if there is none. */
-    @Nullable DeclaredObject get(String key) {
-        return objects.get(key);
-    }
+  /** Returns the declaration with the given key, or null if there is none. */
+  @Nullable DeclaredObject get(String key) {
+    return objects.get(key);
+  }
 
-    private PersistentSortedMap<String, DeclaredObject> index() {
-        return PersistentSortedMap.copyOf(objects);
-    }
+  private PersistentSortedMap<String, DeclaredObject> index() {
+    return PersistentSortedMap.copyOf(objects);
+  }
 
-    /**
-     * Returns whether the stored version of an object has the same content as the given
-     * declaration, ignoring source locations.
-     */
-    public boolean containsSame(DeclaredObject declaration) {
-        var before = objects.get(declaration.key());
-        return before != null
-                && (before.equals(declaration) || before.content().equals(declaration.content()));
-    }
+  /**
+   * Returns whether the stored version of an object has the same content as the given declaration,
+   * ignoring source locations.
+   */
+  public boolean containsSame(DeclaredObject declaration) {
+    var before = objects.get(declaration.key());
+    return before != null
+        && (before.equals(declaration) || before.content().equals(declaration.content()));
+  }
 }

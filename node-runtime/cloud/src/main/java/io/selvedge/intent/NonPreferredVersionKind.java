@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A kind in an API version other than its preferred version. */
 record NonPreferredVersionKind(
-        String apiVersion,
-        String kindName,
-        String plural,
-        boolean isNamespaced,
-        @Nullable String namespace,
-        @Nullable String selector)
-        implements ApiKind {}
+    String apiVersion,
+    String kindName,
+    String plural,
+    boolean isNamespaced,
+    @Nullable String namespace,
+    @Nullable String selector)
+    implements ApiKind {}

@@ -16,41 +16,39 @@ import java.util.stream.Stream;
  * avoids them when it chooses a fabric CIDR automatically.
  */
 public record ReservedCidrs(LastGoodObjects accepted) {
-    /**
-     * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must
-     * avoid.
-     */
-    public SortedSet<Cidr> withRoutes(SortedSet<Cidr> routes) {
-        var all = new TreeSet<>(routes);
-        ranges().forEach(range -> all.add(range.value()));
-        return all;
-    }
+  /**
+   * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must
+   * avoid.
+   */
+  public SortedSet<Cidr> withRoutes(SortedSet<Cidr> routes) {
+    var all = new TreeSet<>(routes);
+    ranges().forEach(range -> all.add(range.value()));
+    return all;
+  }
 
-    /**
-     * Returns an error for each reserved CIDR that overlaps the fabric CIDR that the authority has
-     * already chosen.
-     */
-    public List<ManifestError> overlapping(Cidr chosen) {
-        return ranges().filter(range -> range.value().overlaps(chosen))
-                .map(range -> ConflictErrors.overlapsFabricCidr(range, chosen))
-                .toList();
-    }
+  /**
+   * Returns an error for each reserved CIDR that overlaps the fabric CIDR that the authority has
+   * already chosen.
+   */
+  public List<ManifestError> overlapping(Cidr chosen) {
+    return ranges()
+        .filter(range -> range.value().overlaps(chosen))
+        .map(range -> ConflictErrors.overlapsFabricCidr(range, chosen))
+        .toList();
+  }
 
-    private Stream<ValueWithLocation<Cidr>> ranges() {
-        return accepted
-                .ofKinds(
-                        List.of(
-                                IntentObjectKind.CLUSTER,
-                                IntentObjectKind.POOL,
-                                IntentObjectKind.SERVICE_CIDR))
-                .stream()
-                .flatMap(object ->
-                        switch (object) {
-                            case OfMemberCluster cluster when !cluster.translateCidrs() ->
-                                    cluster.cidrs().stream();
-                            case OfServiceCidr services -> services.cidrs().stream();
-                            case OfCalicoPool pool -> Stream.ofNullable(pool.cidr());
-                            default -> Stream.of();
-                        });
-    }
+  private Stream<ValueWithLocation<Cidr>> ranges() {
+    return accepted
+        .ofKinds(
+            List.of(IntentObjectKind.CLUSTER, IntentObjectKind.POOL, IntentObjectKind.SERVICE_CIDR))
+        .stream()
+        .flatMap(object ->
+            switch (object) {
+              case OfMemberCluster cluster when !cluster.translateCidrs() ->
+                  cluster.cidrs().stream();
+              case OfServiceCidr services -> services.cidrs().stream();
+              case OfCalicoPool pool -> Stream.ofNullable(pool.cidr());
+              default -> Stream.of();
+            });
+  }
 }

@@ -14,63 +14,63 @@ import org.jspecify.annotations.Nullable;
  * list from the previous one lets the assembly process only the objects that have changed.
  */
 public final class SortedDeclarationList extends AbstractList<DeclaredObject> {
-    public static final SortedDeclarationList EMPTY =
-            new SortedDeclarationList(PersistentSortedMap.empty());
+  public static final SortedDeclarationList EMPTY =
+      new SortedDeclarationList(PersistentSortedMap.empty());
 
-    private final PersistentSortedMap<String, DeclaredObject> byTitle;
+  private final PersistentSortedMap<String, DeclaredObject> byTitle;
 
-    private SortedDeclarationList(PersistentSortedMap<String, DeclaredObject> byTitle) {
-        this.byTitle = byTitle;
-    }
+  private SortedDeclarationList(PersistentSortedMap<String, DeclaredObject> byTitle) {
+    this.byTitle = byTitle;
+  }
 
-    /** Returns the list with a declaration added, or replacing the one with the same title. */
-    public SortedDeclarationList with(DeclaredObject declaration) {
-        return new SortedDeclarationList(byTitle.with(declaration.title(), declaration));
-    }
+  /** Returns the list with a declaration added, or replacing the one with the same title. */
+  public SortedDeclarationList with(DeclaredObject declaration) {
+    return new SortedDeclarationList(byTitle.with(declaration.title(), declaration));
+  }
 
-    /** Returns the list without the declaration that has the given title. */
-    public SortedDeclarationList without(String title) {
-        return new SortedDeclarationList(byTitle.with(title, null));
-    }
+  /** Returns the list without the declaration that has the given title. */
+  public SortedDeclarationList without(String title) {
+    return new SortedDeclarationList(byTitle.with(title, null));
+  }
 
-    /** Returns the list with the declaration of each title set, or removed if it is null. */
-    public SortedDeclarationList withChanges(Map<String, @Nullable DeclaredObject> changes) {
-        return new SortedDeclarationList(byTitle.withAll(changes));
-    }
+  /** Returns the list with the declaration of each title set, or removed if it is null. */
+  public SortedDeclarationList withChanges(Map<String, @Nullable DeclaredObject> changes) {
+    return new SortedDeclarationList(byTitle.withAll(changes));
+  }
 
-    /** Returns the declaration that has the given title, or null if there is none. */
-    public @Nullable DeclaredObject withTitle(String title) {
-        return byTitle.get(title);
-    }
+  /** Returns the declaration that has the given title, or null if there is none. */
+  public @Nullable DeclaredObject withTitle(String title) {
+    return byTitle.get(title);
+  }
 
-    PersistentSortedMap<String, DeclaredObject> byTitle() {
-        return byTitle;
-    }
+  PersistentSortedMap<String, DeclaredObject> byTitle() {
+    return byTitle;
+  }
 
-    @Override
-    public DeclaredObject get(int index) {
-        return byTitle.valueAt(index);
-    }
+  @Override
+  public DeclaredObject get(int index) {
+    return byTitle.valueAt(index);
+  }
 
-    @Override
-    public Iterator<DeclaredObject> iterator() {
-        return byTitle.values().iterator();
-    }
+  @Override
+  public Iterator<DeclaredObject> iterator() {
+    return byTitle.values().iterator();
+  }
 
-    @Override
-    public int size() {
-        return byTitle.size();
-    }
+  @Override
+  public int size() {
+    return byTitle.size();
+  }
 
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof SortedDeclarationList that
-                ? byTitle.equals(that.byTitle)
-                : super.equals(other);
-    }
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof SortedDeclarationList that
+        ? byTitle.equals(that.byTitle)
+        : super.equals(other);
+  }
 
-    @Override
-    public int hashCode() {
-        return List.copyOf(this).hashCode();
-    }
+  @Override
+  public int hashCode() {
+    return List.copyOf(this).hashCode();
+  }
 }

@@ -8,14 +8,14 @@ import java.util.Set;
 
 /** Finds the Nodes whose Ready condition is Unknown among changing objects. Not thread-safe. */
 public final class UnknownReadinessNodeIndex {
-    private final InvertedIndex<String, DeclaredObject> names =
-            new InvertedIndex<>(object ->
-                    object instanceof DeclaredObject.OfNode node && node.readinessUnknown()
-                            ? List.of(node.node().name())
-                            : List.of());
+  private final InvertedIndex<String, DeclaredObject> names =
+      new InvertedIndex<>(object ->
+          object instanceof DeclaredObject.OfNode node && node.readinessUnknown()
+              ? List.of(node.node().name())
+              : List.of());
 
-    /** Returns the names of the Nodes. The next call may change the returned set. */
-    public Set<String> namesIn(LastGoodObjects objects) {
-        return names.terms(objects.ofKind(IntentObjectKind.NODE));
-    }
+  /** Returns the names of the Nodes. The next call may change the returned set. */
+  public Set<String> namesIn(LastGoodObjects objects) {
+    return names.terms(objects.ofKind(IntentObjectKind.NODE));
+  }
 }

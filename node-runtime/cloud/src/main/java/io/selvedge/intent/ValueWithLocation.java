@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 
 /** A value from a manifest, together with its source location for error messages. */
 public record ValueWithLocation<T>(T value, SourceLocation location) {
-    /** Returns the values in their natural order, without locations and duplicates. */
-    public static <T extends Comparable<T>> SortedSet<T> values(
-            Collection<ValueWithLocation<T>> located) {
-        return located.stream()
-                .map(ValueWithLocation::value)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
+  /** Returns the values in their natural order, without locations and duplicates. */
+  public static <T extends Comparable<T>> SortedSet<T> values(
+      Collection<ValueWithLocation<T>> located) {
+    return located.stream()
+        .map(ValueWithLocation::value)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
 }

@@ -55,255 +55,247 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mutual TLS authentication and authorization of the authority's HTTPS API. */
 class AuthorityApiTest {
-    private static final IpAddress SERVER = IpAddress.parse("127.0.77.1");
-    private static final IpAddress CLIENT = IpAddress.parse("127.0.77.2");
-    private static final Instant TODAY = Instant.parse("2026-11-22T12:00:00Z");
+  private static final IpAddress SERVER = IpAddress.parse("127.0.77.1");
+  private static final IpAddress CLIENT = IpAddress.parse("127.0.77.2");
+  private static final Instant TODAY = Instant.parse("2026-11-22T12:00:00Z");
 
-    @TempDir private Path directory;
-    private final SecureRandom random = new SecureRandom();
-    private final CertificateAuthority ca = CertificateAuthority.create("test", TODAY, random);
-    private final Set<IpAddress> revoked = ConcurrentHashMap.newKeySet();
-    private ActorSystem system;
+  @TempDir private Path directory;
+  private final SecureRandom random = new SecureRandom();
+  private final CertificateAuthority ca = CertificateAuthority.create("test", TODAY, random);
+  private final Set<IpAddress> revoked = ConcurrentHashMap.newKeySet();
+  private ActorSystem system;
 
-    @BeforeEach
-    void start() {
-        system =
-                ActorSystem.create(
-                        "api",
-                        ActorSystemSetup.create(
-                                new TlsPeerCheck((address, _) -> !revoked.contains(address)),
-                                BootstrapSetup.create(
-                                        ConfigFactory.parseString("akka.loglevel = WARNING")
-                                                .withFallback(
-                                                        ConfigFactory.parseResources(
-                                                                AuthorityApi.class, "api.conf"))
-                                                .withFallback(ConfigFactory.load()))));
+  @BeforeEach
+  void start() {
+    system =
+        ActorSystem.create(
+            "api",
+            ActorSystemSetup.create(
+                new TlsPeerCheck((address, _) -> !revoked.contains(address)),
+                BootstrapSetup.create(
+                    ConfigFactory.parseString("akka.loglevel = WARNING")
+                        .withFallback(ConfigFactory.parseResources(AuthorityApi.class, "api.conf"))
+                        .withFallback(ConfigFactory.load()))));
+  }
+
+  @AfterEach
+  void stop() {
+    TestKit.shutdownActorSystem(system);
+  }
+
+  @Test
+  void servesCloudNodes() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var answer = get(uri, tls(ca, "cloud2", CLIENT));
+    assertThat(answer.statusCode()).isEqualTo(200);
+    assertThat(answer.headers().firstValue("content-type")).contains("application/json");
+    assertThat(answer.body()).contains("\"low\":\"edge1\"");
+  }
+
+  @Test
+  void restrictsManagementRoutesToCloudNodes() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER)).resolve("/management/alive");
+    assertThat(get(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
+    assertThat(get(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void closesConnectionOfRevokedNodeAndRejectsItsResumedSession() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var client = tls(ca, "cloud2", CLIENT);
+    var request =
+        "GET /management/alive HTTP/1.1\r\nHost: %s\r\n\r\n".formatted(SERVER).getBytes(US_ASCII);
+    try (var socket = client.getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
+      socket.setSoTimeout(10_000);
+      socket.getOutputStream().write(request);
+      var answer = new StringBuilder();
+      while (!answer.toString().endsWith("managed")) {
+        answer.append((char) socket.getInputStream().readNBytes(1)[0]);
+      }
+      revoked.add(CLIENT);
+      socket.getOutputStream().write(request);
+      // The server closes or resets the connection, without a response or a timeout.
+      assertThatThrownBy(new DataInputStream(socket.getInputStream())::readByte)
+          .isInstanceOfAny(EOFException.class, SocketException.class);
+    }
+    assertThatThrownBy(() -> get(uri, client)).isInstanceOf(IOException.class);
+    assertThat(get(uri, tls(ca, "cloud3", SERVER)).statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void rejectsEdgeNodes() throws Exception {
+    var answer = get(serve(tls(ca, "cloud1", SERVER)), tls(ca, "edge1", CLIENT));
+    assertThat(answer.statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void rejectsClientWithoutFabricCertificate() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var foreignCa = CertificateAuthority.create("foreign", TODAY, random);
+    var foreignClient = new FixedKeyManager(identity(foreignCa, "cloud2", CLIENT));
+    assertThatThrownBy(() -> get(uri, trusting(ca, foreignClient))).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> get(uri, trusting(ca))).isInstanceOf(IOException.class);
+    var own = new FixedKeyManager(identity(ca, "cloud2", CLIENT));
+    assertThat(get(uri, trusting(ca, own)).statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void clientRejectsServerCertificateForOtherAddress() throws Exception {
+    var uri = serve(tls(ca, "cloud1", CLIENT));
+    assertThatThrownBy(() -> get(uri, tls(ca, "cloud2", CLIENT)))
+        .isInstanceOf(SSLHandshakeException.class)
+        .hasMessageContaining("127.0.77.1");
+  }
+
+  @Test
+  void rejectsTls12() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
+    try (var socket = (SSLSocket) client.createSocket(uri.getHost(), uri.getPort())) {
+      socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+      assertThatThrownBy(socket::startHandshake).hasMessageContaining("protocol_version");
+    }
+  }
+
+  @Test
+  void returnsClientErrorForMalformedRequest() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
+    var malformedTargets =
+        List.of(
+            "/v1/history?name=%zz",
+            "/v1/history?name=%00",
+            "/v1/history?name=a&limit=99999999999999999999",
+            "/v1/status?at=%2B1000000000-12-31T23:59:59Z",
+            "/v1/%",
+            "/v1/" + "x".repeat(100_000),
+            "//",
+            "*");
+    for (var target : malformedTargets) {
+      try (var socket = client.createSocket(uri.getHost(), uri.getPort())) {
+        var request = "GET %s HTTP/1.1\r\nHost: %s\r\n\r\n".formatted(target, SERVER);
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+        var answer = new String(socket.getInputStream().readNBytes(12), US_ASCII);
+        assertThat(answer).as(target).startsWith("HTTP/1.1 4");
+      }
+    }
+  }
+
+  @Test
+  void rejectsDeleteMethod() throws Exception {
+    var uri = serve(tls(ca, "cloud1", SERVER));
+    var delete = HttpRequest.newBuilder(uri).DELETE().build();
+    assertThat(send(delete, tls(ca, "cloud2", CLIENT)).statusCode()).isEqualTo(405);
+  }
+
+  private URI serve(SSLContext tls) {
+    var api =
+        new AuditApi(
+            new SampleAuditHistory().trail(),
+            InstantSource.fixed(SampleAuditHistory.END),
+            SampleAuditHistory::liveStatus,
+            SampleAuditHistory::diagnosticsReply);
+    var binding =
+        new AuthorityApi(
+                api,
+                system -> Directives.complete("managed").handler(system),
+                SERVER,
+                0,
+                () -> tls,
+                AuthorityApiTest::isCloudNode)
+            .bind(system)
+            .toCompletableFuture()
+            .join();
+    return URI.create(
+        "https://%s:%d/v1/topology".formatted(SERVER, binding.localAddress().getPort()));
+  }
+
+  private static boolean isCloudNode(X509Certificate holder) {
+    return holder.getSubjectX500Principal().getName().contains("cloud");
+  }
+
+  private static HttpResponse<String> get(URI uri, SSLContext tls) throws Exception {
+    return send(HttpRequest.newBuilder(uri).build(), tls);
+  }
+
+  private static HttpResponse<String> send(HttpRequest request, SSLContext tls) throws Exception {
+    try (var client =
+        HttpClient.newBuilder()
+            .sslContext(tls)
+            .connectTimeout(Duration.ofSeconds(10))
+            .version(HttpClient.Version.HTTP_1_1)
+            .build()) {
+      return client.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  private SSLContext tls(CertificateAuthority issuer, String name, IpAddress address)
+      throws IOException {
+    var identity = identity(issuer, name, address);
+    return TlsContexts.of(
+        TlsStores.write(Files.createTempDirectory(directory, "node"), identity, random));
+  }
+
+  private TlsIdentity identity(CertificateAuthority issuer, String name, IpAddress address) {
+    var keys = IkeKeys.generate(random);
+    var holder = new CertificateAuthority.CertificateSubject("test", name, address);
+    var certificate = issuer.issue(holder, keys.ikeKey(), TODAY, random);
+    return new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
+  }
+
+  private static SSLContext trusting(CertificateAuthority trusted, KeyManager... keys)
+      throws Exception {
+    var store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    store.setCertificateEntry("ca", trusted.certificate());
+    var trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(store);
+    var context = SSLContext.getInstance("TLSv1.3");
+    context.init(keys, trust.getTrustManagers(), null);
+    return context;
+  }
+
+  /** A key manager that presents its certificate regardless of which issuers the server accepts. */
+  private static final class FixedKeyManager extends X509ExtendedKeyManager {
+    private final TlsIdentity identity;
+
+    FixedKeyManager(TlsIdentity identity) {
+      this.identity = identity;
     }
 
-    @AfterEach
-    void stop() {
-        TestKit.shutdownActorSystem(system);
+    @Override
+    public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
+      return "own";
     }
 
-    @Test
-    void servesCloudNodes() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var answer = get(uri, tls(ca, "cloud2", CLIENT));
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.headers().firstValue("content-type")).contains("application/json");
-        assertThat(answer.body()).contains("\"low\":\"edge1\"");
+    @Override
+    public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
+      return "own";
     }
 
-    @Test
-    void restrictsManagementRoutesToCloudNodes() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER)).resolve("/management/alive");
-        assertThat(get(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
-        assertThat(get(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
+    @Override
+    public X509Certificate[] getCertificateChain(String alias) {
+      return new X509Certificate[] {identity.certificate()};
     }
 
-    @Test
-    void closesConnectionOfRevokedNodeAndRejectsItsResumedSession() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var client = tls(ca, "cloud2", CLIENT);
-        var request =
-                "GET /management/alive HTTP/1.1\r\nHost: %s\r\n\r\n"
-                        .formatted(SERVER)
-                        .getBytes(US_ASCII);
-        try (var socket = client.getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
-            socket.setSoTimeout(10_000);
-            socket.getOutputStream().write(request);
-            var answer = new StringBuilder();
-            while (!answer.toString().endsWith("managed")) {
-                answer.append((char) socket.getInputStream().readNBytes(1)[0]);
-            }
-            revoked.add(CLIENT);
-            socket.getOutputStream().write(request);
-            // The server closes or resets the connection, without a response or a timeout.
-            assertThatThrownBy(new DataInputStream(socket.getInputStream())::readByte)
-                    .isInstanceOfAny(EOFException.class, SocketException.class);
-        }
-        assertThatThrownBy(() -> get(uri, client)).isInstanceOf(IOException.class);
-        assertThat(get(uri, tls(ca, "cloud3", SERVER)).statusCode()).isEqualTo(200);
+    @Override
+    public PrivateKey getPrivateKey(String alias) {
+      return identity.privateKey();
     }
 
-    @Test
-    void rejectsEdgeNodes() throws Exception {
-        var answer = get(serve(tls(ca, "cloud1", SERVER)), tls(ca, "edge1", CLIENT));
-        assertThat(answer.statusCode()).isEqualTo(403);
+    @Override
+    public String[] getClientAliases(String type, Principal[] issuers) {
+      return new String[] {"own"};
     }
 
-    @Test
-    void rejectsClientWithoutFabricCertificate() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var foreignCa = CertificateAuthority.create("foreign", TODAY, random);
-        var foreignClient = new FixedKeyManager(identity(foreignCa, "cloud2", CLIENT));
-        assertThatThrownBy(() -> get(uri, trusting(ca, foreignClient)))
-                .isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> get(uri, trusting(ca))).isInstanceOf(IOException.class);
-        var own = new FixedKeyManager(identity(ca, "cloud2", CLIENT));
-        assertThat(get(uri, trusting(ca, own)).statusCode()).isEqualTo(200);
+    @Override
+    public String[] getServerAliases(String type, Principal[] issuers) {
+      return new String[0];
     }
 
-    @Test
-    void clientRejectsServerCertificateForOtherAddress() throws Exception {
-        var uri = serve(tls(ca, "cloud1", CLIENT));
-        assertThatThrownBy(() -> get(uri, tls(ca, "cloud2", CLIENT)))
-                .isInstanceOf(SSLHandshakeException.class)
-                .hasMessageContaining("127.0.77.1");
+    @Override
+    public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+      throw new UnsupportedOperationException("this key manager is for clients only");
     }
-
-    @Test
-    void rejectsTls12() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
-        try (var socket = (SSLSocket) client.createSocket(uri.getHost(), uri.getPort())) {
-            socket.setEnabledProtocols(new String[] {"TLSv1.2"});
-            assertThatThrownBy(socket::startHandshake).hasMessageContaining("protocol_version");
-        }
-    }
-
-    @Test
-    void returnsClientErrorForMalformedRequest() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
-        var malformedTargets =
-                List.of(
-                        "/v1/history?name=%zz",
-                        "/v1/history?name=%00",
-                        "/v1/history?name=a&limit=99999999999999999999",
-                        "/v1/status?at=%2B1000000000-12-31T23:59:59Z",
-                        "/v1/%",
-                        "/v1/" + "x".repeat(100_000),
-                        "//",
-                        "*");
-        for (var target : malformedTargets) {
-            try (var socket = client.createSocket(uri.getHost(), uri.getPort())) {
-                var request = "GET %s HTTP/1.1\r\nHost: %s\r\n\r\n".formatted(target, SERVER);
-                socket.getOutputStream().write(request.getBytes(US_ASCII));
-                var answer = new String(socket.getInputStream().readNBytes(12), US_ASCII);
-                assertThat(answer).as(target).startsWith("HTTP/1.1 4");
-            }
-        }
-    }
-
-    @Test
-    void rejectsDeleteMethod() throws Exception {
-        var uri = serve(tls(ca, "cloud1", SERVER));
-        var delete = HttpRequest.newBuilder(uri).DELETE().build();
-        assertThat(send(delete, tls(ca, "cloud2", CLIENT)).statusCode()).isEqualTo(405);
-    }
-
-    private URI serve(SSLContext tls) {
-        var api =
-                new AuditApi(
-                        new SampleAuditHistory().trail(),
-                        InstantSource.fixed(SampleAuditHistory.END),
-                        SampleAuditHistory::liveStatus,
-                        SampleAuditHistory::diagnosticsReply);
-        var binding =
-                new AuthorityApi(
-                                api,
-                                system -> Directives.complete("managed").handler(system),
-                                SERVER,
-                                0,
-                                () -> tls,
-                                AuthorityApiTest::isCloudNode)
-                        .bind(system)
-                        .toCompletableFuture()
-                        .join();
-        return URI.create(
-                "https://%s:%d/v1/topology".formatted(SERVER, binding.localAddress().getPort()));
-    }
-
-    private static boolean isCloudNode(X509Certificate holder) {
-        return holder.getSubjectX500Principal().getName().contains("cloud");
-    }
-
-    private static HttpResponse<String> get(URI uri, SSLContext tls) throws Exception {
-        return send(HttpRequest.newBuilder(uri).build(), tls);
-    }
-
-    private static HttpResponse<String> send(HttpRequest request, SSLContext tls) throws Exception {
-        try (var client =
-                HttpClient.newBuilder()
-                        .sslContext(tls)
-                        .connectTimeout(Duration.ofSeconds(10))
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build()) {
-            return client.send(request, HttpResponse.BodyHandlers.ofString());
-        }
-    }
-
-    private SSLContext tls(CertificateAuthority issuer, String name, IpAddress address)
-            throws IOException {
-        var identity = identity(issuer, name, address);
-        return TlsContexts.of(
-                TlsStores.write(Files.createTempDirectory(directory, "node"), identity, random));
-    }
-
-    private TlsIdentity identity(CertificateAuthority issuer, String name, IpAddress address) {
-        var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.CertificateSubject("test", name, address);
-        var certificate = issuer.issue(holder, keys.ikeKey(), TODAY, random);
-        return new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
-    }
-
-    private static SSLContext trusting(CertificateAuthority trusted, KeyManager... keys)
-            throws Exception {
-        var store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        store.setCertificateEntry("ca", trusted.certificate());
-        var trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(store);
-        var context = SSLContext.getInstance("TLSv1.3");
-        context.init(keys, trust.getTrustManagers(), null);
-        return context;
-    }
-
-    /**
-     * A key manager that presents its certificate regardless of which issuers the server accepts.
-     */
-    private static final class FixedKeyManager extends X509ExtendedKeyManager {
-        private final TlsIdentity identity;
-
-        FixedKeyManager(TlsIdentity identity) {
-            this.identity = identity;
-        }
-
-        @Override
-        public String chooseEngineClientAlias(
-                String[] types, Principal[] issuers, SSLEngine engine) {
-            return "own";
-        }
-
-        @Override
-        public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
-            return "own";
-        }
-
-        @Override
-        public X509Certificate[] getCertificateChain(String alias) {
-            return new X509Certificate[] {identity.certificate()};
-        }
-
-        @Override
-        public PrivateKey getPrivateKey(String alias) {
-            return identity.privateKey();
-        }
-
-        @Override
-        public String[] getClientAliases(String type, Principal[] issuers) {
-            return new String[] {"own"};
-        }
-
-        @Override
-        public String[] getServerAliases(String type, Principal[] issuers) {
-            return new String[0];
-        }
-
-        @Override
-        public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-            throw new UnsupportedOperationException("this key manager is for clients only");
-        }
-    }
+  }
 }

@@ -21,76 +21,71 @@ import java.util.TreeSet;
  * directory in which all nodes are enrolled.
  */
 public record DemoCloudNode(Path directory) {
-    private static final Path DEMO = Path.of("../../examples/demo");
-    private static final List<String> FILES =
-            List.of("fabric.yaml", "nodes.yaml", "communities.yaml");
+  private static final Path DEMO = Path.of("../../examples/demo");
+  private static final List<String> FILES =
+      List.of("fabric.yaml", "nodes.yaml", "communities.yaml");
 
-    public static DemoCloudNode create(Path directory) throws IOException {
-        var demo = new DemoCloudNode(directory);
-        Files.createDirectories(demo.manifests());
-        demo.reset();
-        var random = new SecureRandom();
-        var root = RootKeyDirectory.create(directory.resolve("root"), random);
-        var authority =
-                AuthorityDirectory.create(
-                        directory.resolve("authority"), root.signer(), "beijing", random);
-        var journal = JournalSettings.parse("h2", "", authority.path());
-        var nodes = new TreeMap<String, Path>();
-        for (var node : List.of("cloud1", "edge1", "edge2", "edge3", "edge4")) {
-            nodes.put(node, directory.resolve("enrolled").resolve(node));
+  public static DemoCloudNode create(Path directory) throws IOException {
+    var demo = new DemoCloudNode(directory);
+    Files.createDirectories(demo.manifests());
+    demo.reset();
+    var random = new SecureRandom();
+    var root = RootKeyDirectory.create(directory.resolve("root"), random);
+    var authority =
+        AuthorityDirectory.create(directory.resolve("authority"), root.signer(), "beijing", random);
+    var journal = JournalSettings.parse("h2", "", authority.path());
+    var nodes = new TreeMap<String, Path>();
+    for (var node : List.of("cloud1", "edge1", "edge2", "edge3", "edge4")) {
+      nodes.put(node, directory.resolve("enrolled").resolve(node));
+    }
+    new NodeEnrollment(
+            authority, demo.manifests(), new OfflineGrantAwaiter(journal, new TreeSet<>()))
+        .enroll(nodes);
+    Files.writeString(
+        demo.config(),
+        """
+        selvedge.node {
+          name = cloud1
+          data-dir = "%1$s"
+          enrollment = "%1$s/enrolled/cloud1"
+          intent {
+            folder = "%1$s/manifests"
+            registrations = "%1$s/authority/registrations"
+            state = "%1$s/authority"
+          }
         }
-        new NodeEnrollment(
-                        authority,
-                        demo.manifests(),
-                        new OfflineGrantAwaiter(journal, new TreeSet<>()))
-                .enroll(nodes);
-        Files.writeString(
-                demo.config(),
-                """
-                selvedge.node {
-                  name = cloud1
-                  data-dir = "%1$s"
-                  enrollment = "%1$s/enrolled/cloud1"
-                  intent {
-                    folder = "%1$s/manifests"
-                    registrations = "%1$s/authority/registrations"
-                    state = "%1$s/authority"
-                  }
-                }
-                """
-                        .formatted(directory));
-        return demo;
-    }
+        """
+            .formatted(directory));
+    return demo;
+  }
 
-    /** Restores the demo's manifests and deletes all other manifests. */
-    public void reset() throws IOException {
-        try (var files = Files.list(manifests())) {
-            for (var file : files.toList()) {
-                Files.delete(file);
-            }
-        }
-        for (var name : FILES) {
-            Files.copy(
-                    DEMO.resolve(name),
-                    manifests().resolve(name),
-                    StandardCopyOption.REPLACE_EXISTING);
-        }
+  /** Restores the demo's manifests and deletes all other manifests. */
+  public void reset() throws IOException {
+    try (var files = Files.list(manifests())) {
+      for (var file : files.toList()) {
+        Files.delete(file);
+      }
     }
+    for (var name : FILES) {
+      Files.copy(
+          DEMO.resolve(name), manifests().resolve(name), StandardCopyOption.REPLACE_EXISTING);
+    }
+  }
 
-    public Path manifests() {
-        return directory.resolve("manifests");
-    }
+  public Path manifests() {
+    return directory.resolve("manifests");
+  }
 
-    public Path config() {
-        return directory.resolve("node.conf");
-    }
+  public Path config() {
+    return directory.resolve("node.conf");
+  }
 
-    public Path socket() {
-        return directory.resolve("node.sock");
-    }
+  public Path socket() {
+    return directory.resolve("node.sock");
+  }
 
-    /** Returns the original text of one of the demo's manifest files. */
-    public static String text(String file) throws IOException {
-        return Files.readString(DEMO.resolve(file));
-    }
+  /** Returns the original text of one of the demo's manifest files. */
+  public static String text(String file) throws IOException {
+    return Files.readString(DEMO.resolve(file));
+  }
 }

@@ -24,72 +24,69 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 class AuthorityScaleIT {
-    private static final int EDGES = Integer.getInteger("authority.edges", 100);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final int EDGES = Integer.getInteger("authority.edges", 100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    @Test
-    void publishesAllRecordsWhenCloudNodesAreKilled() throws Exception {
-        try (var cloud = new ThreeCloudNodes(directory, EDGES)) {
-            var manifests = cloud.manifests();
-            cloud.start(POSTGRES);
-            var manifestReader = cloud.moveFabricEntityOffManifestReader();
+  @Test
+  void publishesAllRecordsWhenCloudNodesAreKilled() throws Exception {
+    try (var cloud = new ThreeCloudNodes(directory, EDGES)) {
+      var manifests = cloud.manifests();
+      cloud.start(POSTGRES);
+      var manifestReader = cloud.moveFabricEntityOffManifestReader();
 
-            manifests.declare("a");
-            measure(
-                    cloud,
-                    "fed",
-                    () ->
-                            cloud.granted("a") == EDGES
-                                    && cloud.communities() == manifests.communities());
+      manifests.declare("a");
+      measure(
+          cloud,
+          "fed",
+          () -> cloud.granted("a") == EDGES && cloud.communities() == manifests.communities());
 
-            manifests.move(EDGES / 2, "a", "b");
-            measure(cloud, "one edge changed", () -> cloud.granted("b") == 1);
+      manifests.move(EDGES / 2, "a", "b");
+      measure(cloud, "one edge changed", () -> cloud.granted("b") == 1);
 
-            manifestReader.kill();
-            manifests.move(EDGES / 3, "a", "b");
-            cloud.restart(manifestReader);
-            measure(
-                    cloud,
-                    "manifest reader restarted, until it is Up",
-                    () -> manifestReader.up() == ThreeCloudNodes.ADDRESSES.size());
-            measure(
-                    cloud,
-                    "one edge changed during the restart, measured from Up",
-                    () -> cloud.granted("b") == 2);
+      manifestReader.kill();
+      manifests.move(EDGES / 3, "a", "b");
+      cloud.restart(manifestReader);
+      measure(
+          cloud,
+          "manifest reader restarted, until it is Up",
+          () -> manifestReader.up() == ThreeCloudNodes.ADDRESSES.size());
+      measure(
+          cloud,
+          "one edge changed during the restart, measured from Up",
+          () -> cloud.granted("b") == 2);
 
-            cloud.awaitAllUp();
-            manifests.declare("c");
-            await("a third of the grants are updated")
-                    .atMost(cloud.timeout())
-                    .pollInterval(POLL_INTERVAL)
-                    .until(() -> cloud.granted("c") > EDGES / 3);
-            var host =
-                    cloud.nodes().stream().filter(CloudNodeProcess::hostsFabricEntity).findFirst();
-            assertThat(host)
-                    .as("the node that hosts the Fabric entity")
-                    .isPresent()
-                    .get()
-                    .isNotEqualTo(manifestReader);
-            host.get().kill();
-            measure(
-                    cloud,
-                    "remaining edges, after the Fabric entity's node was killed",
-                    () -> cloud.granted("c") == EDGES);
+      cloud.awaitAllUp();
+      manifests.declare("c");
+      await("a third of the grants are updated")
+          .atMost(cloud.timeout())
+          .pollInterval(POLL_INTERVAL)
+          .until(() -> cloud.granted("c") > EDGES / 3);
+      var host = cloud.nodes().stream().filter(CloudNodeProcess::hostsFabricEntity).findFirst();
+      assertThat(host)
+          .as("the node that hosts the Fabric entity")
+          .isPresent()
+          .get()
+          .isNotEqualTo(manifestReader);
+      host.get().kill();
+      measure(
+          cloud,
+          "remaining edges, after the Fabric entity's node was killed",
+          () -> cloud.granted("c") == EDGES);
 
-            assertThat(cloud.grants().map(NodeGrant::fabricAddress)).doesNotHaveDuplicates();
-            assertThat(cloud.grants().flatMap(grant -> grant.podCidrs().stream()))
-                    .doesNotHaveDuplicates();
-        }
+      assertThat(cloud.grants().map(NodeGrant::fabricAddress)).doesNotHaveDuplicates();
+      assertThat(cloud.grants().flatMap(grant -> grant.podCidrs().stream()))
+          .doesNotHaveDuplicates();
     }
+  }
 
-    private static void measure(ThreeCloudNodes cloud, String what, Callable<Boolean> condition) {
-        long since = System.nanoTime();
-        await(what).atMost(cloud.timeout()).pollInterval(POLL_INTERVAL).until(condition);
-        System.out.printf(
-                "FIGURE %d edges, %s: %.1f s%n", EDGES, what, (System.nanoTime() - since) / 1e9);
-    }
+  private static void measure(ThreeCloudNodes cloud, String what, Callable<Boolean> condition) {
+    long since = System.nanoTime();
+    await(what).atMost(cloud.timeout()).pollInterval(POLL_INTERVAL).until(condition);
+    System.out.printf(
+        "FIGURE %d edges, %s: %.1f s%n", EDGES, what, (System.nanoTime() - since) / 1e9);
+  }
 }

@@ -23,38 +23,38 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens a {@link CloudAuthority} that has no node agent and is in no cluster set. */
 public final class AuthorityWithoutAgent {
-    private AuthorityWithoutAgent() {}
+  private AuthorityWithoutAgent() {}
 
-    /** Returns the parameters for the only cloud node of a fabric. */
-    public static CloudAuthority.Parameters parameters(
-            String cluster,
-            String node,
-            Path key,
-            JournalSettings journal,
-            CloudAuthority.ApiParameters api,
-            @Nullable AuthorityDirectories directories) {
-        return new CloudAuthority.Parameters(
-                cluster,
-                node,
-                new TreeSet<>(List.of(node)),
-                key,
-                journal,
-                api,
-                directories,
-                new CloudNodeDiscoverySources(Map::of, List.of(), Path.of(""), ""),
-                new AuditRetention(Duration.ZERO));
-    }
+  /** Returns the parameters for the only cloud node of a fabric. */
+  public static CloudAuthority.Parameters parameters(
+      String cluster,
+      String node,
+      Path key,
+      JournalSettings journal,
+      CloudAuthority.ApiParameters api,
+      @Nullable AuthorityDirectories directories) {
+    return new CloudAuthority.Parameters(
+        cluster,
+        node,
+        new TreeSet<>(List.of(node)),
+        key,
+        journal,
+        api,
+        directories,
+        new CloudNodeDiscoverySources(Map::of, List.of(), Path.of(""), ""),
+        new AuditRetention(Duration.ZERO));
+  }
 
-    public static CloudAuthority open(
-            CloudAuthority.Parameters parameters,
-            RecordLookup lookup,
-            Consumer<List<SignedRecord>> publish)
-            throws IOException {
-        var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
-        return CloudAuthority.open(
-                parameters,
-                new ClusterSetRecordLookup(() -> noRecords, lookup),
-                publish,
-                ObjectListener.NONE);
-    }
+  public static CloudAuthority open(
+      CloudAuthority.Parameters parameters,
+      RecordLookup lookup,
+      Consumer<List<SignedRecord>> publish)
+      throws IOException {
+    var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
+    return CloudAuthority.open(
+        parameters,
+        new ClusterSetRecordLookup(() -> noRecords, lookup),
+        publish,
+        ObjectListener.NONE);
+  }
 }

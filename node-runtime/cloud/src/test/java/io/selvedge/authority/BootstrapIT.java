@@ -50,119 +50,112 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("cluster")
 class BootstrapIT {
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final List<IpAddress> ALL =
-            Stream.of("127.0.83.1", "127.0.83.2", "127.0.83.3").map(IpAddress::parse).toList();
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final List<IpAddress> ALL =
+      Stream.of("127.0.83.1", "127.0.83.2", "127.0.83.3").map(IpAddress::parse).toList();
 
-    /** A fixed port below the kernel's ephemeral port range. */
-    private static final int PORT = 2551;
+  /** A fixed port below the kernel's ephemeral port range. */
+  private static final int PORT = 2551;
 
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    private final SecureRandom random = new SecureRandom();
-    private final CertificateAuthority issuer =
-            CertificateAuthority.create("test", Instant.now(), random);
-    private final List<CloudAuthority> authorities = new ArrayList<>();
-    private final List<AkkaClusterManager> managers = new ArrayList<>();
-    @TempDir private Path directory;
-    private JournalSettings journal;
+  private final SecureRandom random = new SecureRandom();
+  private final CertificateAuthority issuer =
+      CertificateAuthority.create("test", Instant.now(), random);
+  private final List<CloudAuthority> authorities = new ArrayList<>();
+  private final List<AkkaClusterManager> managers = new ArrayList<>();
+  @TempDir private Path directory;
+  private JournalSettings journal;
 
-    @BeforeEach
-    void makeDatabase() throws IOException {
-        var database = POSTGRES.newDatabase();
-        AtomicFile.writeSecret(directory.resolve("password"), database.password());
-        journal =
-                JournalSettings.parse(
-                        database.url(), directory.resolve("password").toString(), directory);
-        KeyFixtures.writeNewKey(directory.resolve("key"));
+  @BeforeEach
+  void makeDatabase() throws IOException {
+    var database = POSTGRES.newDatabase();
+    AtomicFile.writeSecret(directory.resolve("password"), database.password());
+    journal =
+        JournalSettings.parse(database.url(), directory.resolve("password").toString(), directory);
+    KeyFixtures.writeNewKey(directory.resolve("key"));
+  }
+
+  @AfterEach
+  void stop() {
+    managers.forEach(AkkaClusterManager::close);
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> managers.stream().allMatch(manager -> manager.uptime().isZero()));
+    authorities.forEach(CloudAuthority::close);
+  }
+
+  static IntStream rounds() {
+    return IntStream.range(0, Integer.getInteger("bootstrap.rounds", 1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("rounds")
+  void threeNodesFormOneClusterInAnyStartOrder(int round) throws IOException {
+    var order = new ArrayList<>(ALL);
+    Collections.shuffle(order, new Random(round));
+    start(order);
+    managers.forEach(manager -> manager.update(ALL));
+    awaitOneCluster();
+  }
+
+  /**
+   * No cluster manager receives the peer addresses here, so Akka Management alone must discover the
+   * nodes.
+   */
+  @Test
+  void twoNodesFormClusterAndFirstNodeJoinsLater() throws IOException {
+    start(ALL.subList(1, 3));
+    awaitOneCluster();
+    start(ALL.subList(0, 1));
+    awaitOneCluster();
+  }
+
+  private void awaitOneCluster() {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(managers)
+                .allSatisfy(manager ->
+                    assertThat(manager.members())
+                        .extracting(AkkaClusterMember::status)
+                        .isEqualTo(Collections.nCopies(managers.size(), "Up"))));
+  }
+
+  private void start(List<IpAddress> nodes) throws IOException {
+    var ready = new ArrayList<Supplier<AkkaClusterManager>>();
+    var names =
+        ALL.stream().map(IpAddress::toString).collect(Collectors.toCollection(TreeSet::new));
+    for (var node : nodes) {
+      var stores = KeyFixtures.stores(issuer, node, Files.createTempDirectory(directory, "stores"));
+      var api =
+          new CloudAuthority.ApiParameters(
+              node,
+              PORT + 1,
+              stores,
+              _ -> true,
+              Map::of,
+              _ -> ApiResponse.problem(503, "no node is running"));
+      var parts =
+          new CloudAuthority.Parameters(
+              "beijing",
+              node.toString(),
+              names,
+              directory.resolve("key"),
+              journal,
+              api,
+              null,
+              new CloudNodeDiscoverySources(Map::of, ALL, Path.of(""), ""),
+              new AuditRetention(Duration.ZERO));
+      var authority =
+          AuthorityWithoutAgent.open(
+              parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
+      authorities.add(authority);
+      var settings =
+          new AkkaClusterSettings(node, PORT, true, stores, new TlsPeerCheck((_, _) -> true));
+      ready.add(() ->
+          AkkaClusterManager.start(settings, AkkaClusterTimings.defaults(), authority.component()));
     }
-
-    @AfterEach
-    void stop() {
-        managers.forEach(AkkaClusterManager::close);
-        await().atMost(TIMEOUT)
-                .until(() -> managers.stream().allMatch(manager -> manager.uptime().isZero()));
-        authorities.forEach(CloudAuthority::close);
-    }
-
-    static IntStream rounds() {
-        return IntStream.range(0, Integer.getInteger("bootstrap.rounds", 1));
-    }
-
-    @ParameterizedTest
-    @MethodSource("rounds")
-    void threeNodesFormOneClusterInAnyStartOrder(int round) throws IOException {
-        var order = new ArrayList<>(ALL);
-        Collections.shuffle(order, new Random(round));
-        start(order);
-        managers.forEach(manager -> manager.update(ALL));
-        awaitOneCluster();
-    }
-
-    /**
-     * No cluster manager receives the peer addresses here, so Akka Management alone must discover
-     * the nodes.
-     */
-    @Test
-    void twoNodesFormClusterAndFirstNodeJoinsLater() throws IOException {
-        start(ALL.subList(1, 3));
-        awaitOneCluster();
-        start(ALL.subList(0, 1));
-        awaitOneCluster();
-    }
-
-    private void awaitOneCluster() {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(managers)
-                                .allSatisfy(manager ->
-                                        assertThat(manager.members())
-                                                .extracting(AkkaClusterMember::status)
-                                                .isEqualTo(
-                                                        Collections.nCopies(
-                                                                managers.size(), "Up"))));
-    }
-
-    private void start(List<IpAddress> nodes) throws IOException {
-        var ready = new ArrayList<Supplier<AkkaClusterManager>>();
-        var names =
-                ALL.stream()
-                        .map(IpAddress::toString)
-                        .collect(Collectors.toCollection(TreeSet::new));
-        for (var node : nodes) {
-            var stores =
-                    KeyFixtures.stores(
-                            issuer, node, Files.createTempDirectory(directory, "stores"));
-            var api =
-                    new CloudAuthority.ApiParameters(
-                            node,
-                            PORT + 1,
-                            stores,
-                            _ -> true,
-                            Map::of,
-                            _ -> ApiResponse.problem(503, "no node is running"));
-            var parts =
-                    new CloudAuthority.Parameters(
-                            "beijing",
-                            node.toString(),
-                            names,
-                            directory.resolve("key"),
-                            journal,
-                            api,
-                            null,
-                            new CloudNodeDiscoverySources(Map::of, ALL, Path.of(""), ""),
-                            new AuditRetention(Duration.ZERO));
-            var authority =
-                    AuthorityWithoutAgent.open(
-                            parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
-            authorities.add(authority);
-            var settings =
-                    new AkkaClusterSettings(
-                            node, PORT, true, stores, new TlsPeerCheck((_, _) -> true));
-            ready.add(() ->
-                    AkkaClusterManager.start(
-                            settings, AkkaClusterTimings.defaults(), authority.component()));
-        }
-        ready.forEach(manager -> managers.add(manager.get()));
-    }
+    ready.forEach(manager -> managers.add(manager.get()));
+  }
 }

@@ -37,78 +37,73 @@ import java.util.concurrent.CompletionStage;
  * and duplicate their messages to each other.
  */
 final class CrashingEntities implements InspectableReportSink, ReportSink {
-    private static final RecordSigner SIGNER = signer(RecordKeyPair.generate(new SecureRandom()));
-    private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
+  private static final RecordSigner SIGNER = signer(RecordKeyPair.generate(new SecureRandom()));
+  private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
 
-    private final InMemoryAuthority authority;
+  private final InMemoryAuthority authority;
 
-    CrashingEntities(long seed) {
-        authority = new InMemoryAuthority("beijing", SIGNER, new SplittableRandom(seed));
-        authority.injectFaults(FAULTS);
+  CrashingEntities(long seed) {
+    authority = new InMemoryAuthority("beijing", SIGNER, new SplittableRandom(seed));
+    authority.injectFaults(FAULTS);
+  }
+
+  private static RecordSigner signer(RecordKeyPair keys) {
+    return new RecordSigner(keys.privateKey(), keys.recordKey());
+  }
+
+  @Override
+  public ReportSink sink() {
+    return this;
+  }
+
+  @Override
+  public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
+    var command =
+        switch (message) {
+          case ReportMessage.OpenEpoch hello ->
+              new NodeCommand.OpenReportEpoch(hello, Instant.EPOCH);
+          case ReportMessage.Batch batch -> new NodeCommand.AcceptReports(batch, Instant.EPOCH);
+        };
+    var envelope = new CommandEnvelope(node.toString(), command);
+    authority.send(envelope);
+    authority.settle();
+    var entity = new NodeEntity(node, SIGNER);
+    var state = (NodeState) authority.state(envelope.to());
+    return entity.decide(state, command).events().isEmpty()
+        ? CompletableFuture.completedFuture(entity.receipt(state, command))
+        : CompletableFuture.failedFuture(
+            new IllegalStateException("the entity crashed before it persisted the report"));
+  }
+
+  @Override
+  public List<InMemoryReportSink.JournalEntry> journal() {
+    var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
+    for (var each : authority.history()) {
+      if (each.event() instanceof NodeEvent event) {
+        JournaledReports.of(Subject.parse(each.entity().id()), event).ifPresent(journal::add);
+      }
     }
+    return journal;
+  }
 
-    private static RecordSigner signer(RecordKeyPair keys) {
-        return new RecordSigner(keys.privateKey(), keys.recordKey());
-    }
-
-    @Override
-    public ReportSink sink() {
-        return this;
-    }
-
-    @Override
-    public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
-        var command =
-                switch (message) {
-                    case ReportMessage.OpenEpoch hello ->
-                            new NodeCommand.OpenReportEpoch(hello, Instant.EPOCH);
-                    case ReportMessage.Batch batch ->
-                            new NodeCommand.AcceptReports(batch, Instant.EPOCH);
-                };
-        var envelope = new CommandEnvelope(node.toString(), command);
-        authority.send(envelope);
-        authority.settle();
-        var entity = new NodeEntity(node, SIGNER);
-        var state = (NodeState) authority.state(envelope.to());
-        return entity.decide(state, command).events().isEmpty()
-                ? CompletableFuture.completedFuture(entity.receipt(state, command))
-                : CompletableFuture.failedFuture(
-                        new IllegalStateException(
-                                "the entity crashed before it persisted the report"));
-    }
-
-    @Override
-    public List<InMemoryReportSink.JournalEntry> journal() {
-        var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
-        for (var each : authority.history()) {
-            if (each.event() instanceof NodeEvent event) {
-                JournaledReports.of(Subject.parse(each.entity().id()), event)
-                        .ifPresent(journal::add);
-            }
-        }
-        return journal;
-    }
-
-    /**
-     * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in
-     * order.
-     */
-    void checkTunnel(Subject node, Subject peer) {
-        authority.injectFaults(Faults.NONE);
-        authority.settle();
-        var journals = authority.journals();
-        var reportIds =
-                journals
-                        .getOrDefault(new EntityId(EntityKind.NODE, node.toString()), List.of())
-                        .stream()
-                        .filter(event ->
-                                event instanceof NodeEvent.Reported reported
-                                        && reported.timestamped().report() instanceof Report.Tunnel)
-                        .map(event -> ((NodeEvent.Reported) event).id())
-                        .toList();
-        var tunnel = new EntityId(EntityKind.TUNNEL, TunnelId.of(node, peer).toString());
-        assertThat(journals.getOrDefault(tunnel, List.of()))
-                .extracting(event -> ((TunnelEvent) event).origin().report())
-                .containsExactlyElementsOf(reportIds);
-    }
+  /**
+   * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in
+   * order.
+   */
+  void checkTunnel(Subject node, Subject peer) {
+    authority.injectFaults(Faults.NONE);
+    authority.settle();
+    var journals = authority.journals();
+    var reportIds =
+        journals.getOrDefault(new EntityId(EntityKind.NODE, node.toString()), List.of()).stream()
+            .filter(event ->
+                event instanceof NodeEvent.Reported reported
+                    && reported.timestamped().report() instanceof Report.Tunnel)
+            .map(event -> ((NodeEvent.Reported) event).id())
+            .toList();
+    var tunnel = new EntityId(EntityKind.TUNNEL, TunnelId.of(node, peer).toString());
+    assertThat(journals.getOrDefault(tunnel, List.of()))
+        .extracting(event -> ((TunnelEvent) event).origin().report())
+        .containsExactlyElementsOf(reportIds);
+  }
 }

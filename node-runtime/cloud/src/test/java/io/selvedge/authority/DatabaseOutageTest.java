@@ -59,229 +59,224 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class DatabaseOutageTest {
-    private static final IpAddress ADDRESS = IpAddress.parse("127.0.83.1");
+  private static final IpAddress ADDRESS = IpAddress.parse("127.0.83.1");
 
-    /**
-     * The length of the outage. It exceeds the write timeout, so that some writes time out but are
-     * still stored.
-     */
-    private static final Duration OUTAGE =
-            Duration.parse(System.getProperty("selvedge.database.away", "PT12S"));
+  /**
+   * The length of the outage. It exceeds the write timeout, so that some writes time out but are
+   * still stored.
+   */
+  private static final Duration OUTAGE =
+      Duration.parse(System.getProperty("selvedge.database.away", "PT12S"));
 
-    /**
-     * Twice the guaranteed recovery time, so that a busy host does not fail the test. The measured
-     * time is printed.
-     */
-    private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(20);
+  /**
+   * Twice the guaranteed recovery time, so that a busy host does not fail the test. The measured
+   * time is printed.
+   */
+  private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(20);
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(3);
-    private static final int EDGES = 20;
-    private static final int BATCH = 4;
-    private static final Subject PEER = new Subject("beijing", "peer");
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final int EDGES = 20;
+  private static final int BATCH = 4;
+  private static final Subject PEER = new Subject("beijing", "peer");
 
-    private final SecureRandom random = new SecureRandom();
-    private final List<Edge> edges = IntStream.range(0, EDGES).mapToObj(Edge::new).toList();
-    @TempDir private Path directory;
-    private volatile boolean stopped;
+  private final SecureRandom random = new SecureRandom();
+  private final List<Edge> edges = IntStream.range(0, EDGES).mapToObj(Edge::new).toList();
+  @TempDir private Path directory;
+  private volatile boolean stopped;
 
-    /** An action that turns the database server off or on. */
-    private interface Switch {
-        void turn() throws IOException;
+  /** An action that turns the database server off or on. */
+  private interface Switch {
+    void turn() throws IOException;
+  }
+
+  @Test
+  void journalsReportsOnceWhenDatabaseRestarts() throws Exception {
+    try (var server = TestPostgresServer.start(TestPostgresServer.Durability.FULL)) {
+      runOutage(server.newDatabase(), server::stop, server::restart);
     }
+  }
 
-    @Test
-    void journalsReportsOnceWhenDatabaseRestarts() throws Exception {
-        try (var server = TestPostgresServer.start(TestPostgresServer.Durability.FULL)) {
-            runOutage(server.newDatabase(), server::stop, server::restart);
+  /**
+   * A frozen server stores pending writes when it resumes, although the client has already seen
+   * them fail.
+   */
+  @Test
+  void journalsReportsOnceWhenDatabaseFreezes() throws Exception {
+    try (var server = TestPostgresServer.start(TestPostgresServer.Durability.FULL)) {
+      runOutage(server.newDatabase(), server::freeze, server::thaw);
+    }
+  }
+
+  private void runOutage(TestDatabase database, Switch off, Switch on) throws Exception {
+    var settings = settings(database);
+    try (var authority =
+        AuthorityWithoutAgent.open(parts(settings), emptyRecordLookup(), _ -> {})) {
+      var manager = startManager(authority);
+      var threads =
+          edges.stream()
+              .map(edge -> Thread.ofVirtual().start(() -> edge.run(authority.reports())))
+              .toList();
+      try {
+        await("reports of all edges are acknowledged")
+            .atMost(TIMEOUT)
+            .until(() -> areAcknowledgedSince(Instant.MIN, EDGES));
+        off.turn();
+        var back = Instant.now().plus(OUTAGE);
+        await("the outage has lasted long enough")
+            .atMost(OUTAGE.plus(TIMEOUT))
+            .until(() -> Instant.now().isAfter(back));
+        on.turn();
+        var returned = Instant.now();
+        await("reports of all edges are acknowledged again")
+            .atMost(TIMEOUT)
+            .pollInterval(Duration.ofMillis(50))
+            .until(() -> areAcknowledgedSince(returned, EDGES));
+        var took = Duration.between(returned, Instant.now());
+        System.out.printf(
+            "outage of %d s: all entities respond %.1f s after it ends%n",
+            OUTAGE.toSeconds(), took.toMillis() / 1e3);
+        assertThat(took).isLessThan(MAX_RECOVERY_TIME);
+      } finally {
+        stopped = true;
+        for (var thread : threads) {
+          thread.join();
         }
+        manager.close();
+        await().atMost(TIMEOUT).until(() -> manager.uptime().isZero());
+      }
+    }
+    try (var entities = new JournaledEntities(settings)) {
+      check(entities);
+    }
+  }
+
+  private boolean areAcknowledgedSince(Instant moment, int count) {
+    return edges.stream().filter(edge -> edge.lastAcknowledged.isAfter(moment)).count() >= count;
+  }
+
+  /**
+   * Asserts that every acknowledged report is journaled, and that no node or tunnel report is
+   * journaled twice.
+   */
+  private void check(JournaledEntities entities) {
+    var journal = entities.journal();
+    var tunnels = entities.tunnels();
+    for (var edge : edges) {
+      var numbers =
+          journal.stream()
+              .filter(each -> each.node().equals(edge.node))
+              .map(each -> ((InMemoryReportSink.Entry) each).number())
+              .toList();
+      assertThat(numbers)
+          .as("%s", edge.node)
+          .hasSizeGreaterThanOrEqualTo((int) edge.journaled)
+          .isEqualTo(LongStream.rangeClosed(1, numbers.size()).boxed().toList());
+      assertThat(tunnels)
+          .extracting(TunnelEvent::origin)
+          .filteredOn(tunnelReport -> tunnelReport.reporter().equals(edge.node))
+          .extracting(tunnelReport -> tunnelReport.report().number())
+          .as("tunnel reports of %s", edge.node)
+          .isSorted()
+          .doesNotHaveDuplicates();
+    }
+  }
+
+  /** A fake edge that sends reports continuously and resends unacknowledged reports. */
+  private final class Edge {
+    private final Subject node;
+    private volatile long journaled;
+    private volatile Instant lastAcknowledged = Instant.MIN;
+
+    Edge(int number) {
+      node = new Subject("beijing", "uid-" + number);
     }
 
-    /**
-     * A frozen server stores pending writes when it resumes, although the client has already seen
-     * them fail.
-     */
-    @Test
-    void journalsReportsOnceWhenDatabaseFreezes() throws Exception {
-        try (var server = TestPostgresServer.start(TestPostgresServer.Durability.FULL)) {
-            runOutage(server.newDatabase(), server::freeze, server::thaw);
+    void run(ReportSink sink) {
+      while (!stopped && !(send(sink, new OpenEpoch(7, 0)) instanceof ReportAck.EpochOpened)) {
+        pause();
+      }
+      while (!stopped) {
+        long first = journaled + 1;
+        var reports = LongStream.range(first, first + BATCH).mapToObj(Edge::report).toList();
+        if (send(sink, new Batch(1, first, first, reports))
+                instanceof ReportAck.Journaled(_, long upTo)
+            && upTo >= first) {
+          journaled = upTo;
+          lastAcknowledged = Instant.now();
+        } else {
+          pause();
         }
+      }
     }
 
-    private void runOutage(TestDatabase database, Switch off, Switch on) throws Exception {
-        var settings = settings(database);
-        try (var authority =
-                AuthorityWithoutAgent.open(parts(settings), emptyRecordLookup(), _ -> {})) {
-            var manager = startManager(authority);
-            var threads =
-                    edges.stream()
-                            .map(edge ->
-                                    Thread.ofVirtual().start(() -> edge.run(authority.reports())))
-                            .toList();
-            try {
-                await("reports of all edges are acknowledged")
-                        .atMost(TIMEOUT)
-                        .until(() -> areAcknowledgedSince(Instant.MIN, EDGES));
-                off.turn();
-                var back = Instant.now().plus(OUTAGE);
-                await("the outage has lasted long enough")
-                        .atMost(OUTAGE.plus(TIMEOUT))
-                        .until(() -> Instant.now().isAfter(back));
-                on.turn();
-                var returned = Instant.now();
-                await("reports of all edges are acknowledged again")
-                        .atMost(TIMEOUT)
-                        .pollInterval(Duration.ofMillis(50))
-                        .until(() -> areAcknowledgedSince(returned, EDGES));
-                var took = Duration.between(returned, Instant.now());
-                System.out.printf(
-                        "outage of %d s: all entities respond %.1f s after it ends%n",
-                        OUTAGE.toSeconds(), took.toMillis() / 1e3);
-                assertThat(took).isLessThan(MAX_RECOVERY_TIME);
-            } finally {
-                stopped = true;
-                for (var thread : threads) {
-                    thread.join();
-                }
-                manager.close();
-                await().atMost(TIMEOUT).until(() -> manager.uptime().isZero());
-            }
-        }
-        try (var entities = new JournaledEntities(settings)) {
-            check(entities);
-        }
+    private @Nullable ReportAck send(ReportSink sink, FromNode message) {
+      try {
+        return sink.submit(node, message).toCompletableFuture().join();
+      } catch (CompletionException | IllegalStateException notNow) {
+        return null;
+      }
     }
 
-    private boolean areAcknowledgedSince(Instant moment, int count) {
-        return edges.stream().filter(edge -> edge.lastAcknowledged.isAfter(moment)).count()
-                >= count;
+    private static TimestampedReport report(long number) {
+      var cause = ReportCause.of("no " + number);
+      var report =
+          number % BATCH == 0
+              ? new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause)
+              : new Report.Started(cause);
+      return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
     }
 
-    /**
-     * Asserts that every acknowledged report is journaled, and that no node or tunnel report is
-     * journaled twice.
-     */
-    private void check(JournaledEntities entities) {
-        var journal = entities.journal();
-        var tunnels = entities.tunnels();
-        for (var edge : edges) {
-            var numbers =
-                    journal.stream()
-                            .filter(each -> each.node().equals(edge.node))
-                            .map(each -> ((InMemoryReportSink.Entry) each).number())
-                            .toList();
-            assertThat(numbers)
-                    .as("%s", edge.node)
-                    .hasSizeGreaterThanOrEqualTo((int) edge.journaled)
-                    .isEqualTo(LongStream.rangeClosed(1, numbers.size()).boxed().toList());
-            assertThat(tunnels)
-                    .extracting(TunnelEvent::origin)
-                    .filteredOn(tunnelReport -> tunnelReport.reporter().equals(edge.node))
-                    .extracting(tunnelReport -> tunnelReport.report().number())
-                    .as("tunnel reports of %s", edge.node)
-                    .isSorted()
-                    .doesNotHaveDuplicates();
-        }
+    private static void pause() {
+      LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
     }
+  }
 
-    /** A fake edge that sends reports continuously and resends unacknowledged reports. */
-    private final class Edge {
-        private final Subject node;
-        private volatile long journaled;
-        private volatile Instant lastAcknowledged = Instant.MIN;
+  private JournalSettings settings(TestDatabase database) throws IOException {
+    var password = directory.resolve("password");
+    AtomicFile.writeSecret(password, database.password() + "\n");
+    return JournalSettings.parse(database.url(), password.toString(), directory);
+  }
 
-        Edge(int number) {
-            node = new Subject("beijing", "uid-" + number);
-        }
+  private CloudAuthority.Parameters parts(JournalSettings journal) throws IOException {
+    var key = directory.resolve("authority.key");
+    KeyFixtures.writeNewKey(key);
+    return AuthorityWithoutAgent.parameters(
+        "beijing",
+        "cloud1",
+        key,
+        journal,
+        new CloudAuthority.ApiParameters(
+            ADDRESS,
+            freePort(),
+            stores(),
+            _ -> true,
+            Map::of,
+            SampleAuditHistory::diagnosticsReply),
+        null);
+  }
 
-        void run(ReportSink sink) {
-            while (!stopped
-                    && !(send(sink, new OpenEpoch(7, 0)) instanceof ReportAck.EpochOpened)) {
-                pause();
-            }
-            while (!stopped) {
-                long first = journaled + 1;
-                var reports =
-                        LongStream.range(first, first + BATCH).mapToObj(Edge::report).toList();
-                if (send(sink, new Batch(1, first, first, reports))
-                                instanceof ReportAck.Journaled(_, long upTo)
-                        && upTo >= first) {
-                    journaled = upTo;
-                    lastAcknowledged = Instant.now();
-                } else {
-                    pause();
-                }
-            }
-        }
+  private static RecordLookup emptyRecordLookup() {
+    return _ -> CompletableFuture.completedFuture(List.of());
+  }
 
-        private @Nullable ReportAck send(ReportSink sink, FromNode message) {
-            try {
-                return sink.submit(node, message).toCompletableFuture().join();
-            } catch (CompletionException | IllegalStateException notNow) {
-                return null;
-            }
-        }
+  private AkkaClusterManager startManager(CloudAuthority authority) throws IOException {
+    var settings =
+        new AkkaClusterSettings(
+            ADDRESS, freePort(), true, stores(), new TlsPeerCheck((_, _) -> true));
+    var manager =
+        AkkaClusterManager.start(settings, AkkaClusterTimings.defaults(), authority.component());
+    manager.update(List.of(ADDRESS));
+    return manager;
+  }
 
-        private static TimestampedReport report(long number) {
-            var cause = ReportCause.of("no " + number);
-            var report =
-                    number % BATCH == 0
-                            ? new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause)
-                            : new Report.Started(cause);
-            return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
-        }
-
-        private static void pause() {
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-        }
+  private static int freePort() throws IOException {
+    try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(ADDRESS.toString()))) {
+      return socket.getLocalPort();
     }
+  }
 
-    private JournalSettings settings(TestDatabase database) throws IOException {
-        var password = directory.resolve("password");
-        AtomicFile.writeSecret(password, database.password() + "\n");
-        return JournalSettings.parse(database.url(), password.toString(), directory);
-    }
-
-    private CloudAuthority.Parameters parts(JournalSettings journal) throws IOException {
-        var key = directory.resolve("authority.key");
-        KeyFixtures.writeNewKey(key);
-        return AuthorityWithoutAgent.parameters(
-                "beijing",
-                "cloud1",
-                key,
-                journal,
-                new CloudAuthority.ApiParameters(
-                        ADDRESS,
-                        freePort(),
-                        stores(),
-                        _ -> true,
-                        Map::of,
-                        SampleAuditHistory::diagnosticsReply),
-                null);
-    }
-
-    private static RecordLookup emptyRecordLookup() {
-        return _ -> CompletableFuture.completedFuture(List.of());
-    }
-
-    private AkkaClusterManager startManager(CloudAuthority authority) throws IOException {
-        var settings =
-                new AkkaClusterSettings(
-                        ADDRESS, freePort(), true, stores(), new TlsPeerCheck((_, _) -> true));
-        var manager =
-                AkkaClusterManager.start(
-                        settings, AkkaClusterTimings.defaults(), authority.component());
-        manager.update(List.of(ADDRESS));
-        return manager;
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(ADDRESS.toString()))) {
-            return socket.getLocalPort();
-        }
-    }
-
-    private TlsStores stores() throws IOException {
-        var issuer = CertificateAuthority.create("test", Instant.now(), random);
-        return KeyFixtures.stores(issuer, ADDRESS, Files.createTempDirectory(directory, "stores"));
-    }
+  private TlsStores stores() throws IOException {
+    var issuer = CertificateAuthority.create("test", Instant.now(), random);
+    return KeyFixtures.stores(issuer, ADDRESS, Files.createTempDirectory(directory, "stores"));
+  }
 }

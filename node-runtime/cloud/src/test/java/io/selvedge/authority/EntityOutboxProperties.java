@@ -11,18 +11,18 @@ import net.jqwik.api.lifecycle.AfterTry;
 
 /** Runs the outbox contract against entities that may crash after any event. */
 class EntityOutboxProperties extends OutboxContract {
-    private final List<CrashingEntities> used = new ArrayList<>();
+  private final List<CrashingEntities> used = new ArrayList<>();
 
-    @Override
-    protected InspectableReportSink newSink(long seed) {
-        var entities = new CrashingEntities(seed);
-        used.add(entities);
-        return entities;
-    }
+  @Override
+  protected InspectableReportSink newSink(long seed) {
+    var entities = new CrashingEntities(seed);
+    used.add(entities);
+    return entities;
+  }
 
-    @AfterTry
-    void assertTunnelEntitiesReceivedAllReports() {
-        used.forEach(entities -> entities.checkTunnel(OutboxHarness.NODE, OutboxHarness.PEER));
-        used.clear();
-    }
+  @AfterTry
+  void assertTunnelEntitiesReceivedAllReports() {
+    used.forEach(entities -> entities.checkTunnel(OutboxHarness.NODE, OutboxHarness.PEER));
+    used.clear();
+  }
 }

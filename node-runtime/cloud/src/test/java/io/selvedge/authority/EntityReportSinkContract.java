@@ -25,41 +25,41 @@ import org.junit.jupiter.api.io.TempDir;
  * survive a restart. Subclasses choose the database.
  */
 abstract class EntityReportSinkContract extends ReportSinkContract {
-    @TempDir private Path directory;
-    private JournaledEntities entities;
+  @TempDir private Path directory;
+  private JournaledEntities entities;
 
-    abstract JournalSettings settings(Path directory) throws IOException;
+  abstract JournalSettings settings(Path directory) throws IOException;
 
-    @BeforeEach
-    void open() throws IOException, JournalException {
-        entities = new JournaledEntities(settings(directory));
-    }
+  @BeforeEach
+  void open() throws IOException, JournalException {
+    entities = new JournaledEntities(settings(directory));
+  }
 
-    @AfterEach
-    void close() throws JournalException {
-        entities.close();
-    }
+  @AfterEach
+  void close() throws JournalException {
+    entities.close();
+  }
 
-    @Override
-    protected ReportSink sink() {
-        return entities.sink();
-    }
+  @Override
+  protected ReportSink sink() {
+    return entities.sink();
+  }
 
-    @Override
-    protected List<Long> journaled() {
-        return entities.journal().stream()
-                .map(each -> ((InMemoryReportSink.Entry) each).number())
-                .toList();
-    }
+  @Override
+  protected List<Long> journaled() {
+    return entities.journal().stream()
+        .map(each -> ((InMemoryReportSink.Entry) each).number())
+        .toList();
+  }
 
-    @Test
-    void resumesFromJournalAfterRestart() throws Exception {
-        assertThat(submit(new OpenEpoch(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
-        submit(batch(1, 1, 3));
-        entities.restart();
-        assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
-        assertThat(submit(batch(1, 4, 5))).isEqualTo(new Journaled(1, 5));
-        assertThat(submit(new OpenEpoch(8, 1))).isEqualTo(new EpochOpened(2, 5, false));
-        assertThat(journaled()).containsExactly(1L, 2L, 3L, 4L, 5L);
-    }
+  @Test
+  void resumesFromJournalAfterRestart() throws Exception {
+    assertThat(submit(new OpenEpoch(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
+    submit(batch(1, 1, 3));
+    entities.restart();
+    assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
+    assertThat(submit(batch(1, 4, 5))).isEqualTo(new Journaled(1, 5));
+    assertThat(submit(new OpenEpoch(8, 1))).isEqualTo(new EpochOpened(2, 5, false));
+    assertThat(journaled()).containsExactly(1L, 2L, 3L, 4L, 5L);
+  }
 }

@@ -46,199 +46,191 @@ import java.util.stream.Stream;
  * connector {@code cloud1}, and the edges {@code edge1} and {@code edge2}.
  */
 final class FakeClusterAuthority {
-    final String name;
-    final RecordSigner root = KeyFixtures.signer();
-    final RecordSigner authority = KeyFixtures.signer();
-    final ClusterSetStore store;
-    final RegistrationStore registrations;
-    final Map<RecordSlot, SignedRecord> node = new TreeMap<>();
-    final List<String> problems = new ArrayList<>();
-    InMemoryAuthority entities;
-    String fabricYaml;
-    String moreYaml = "";
+  final String name;
+  final RecordSigner root = KeyFixtures.signer();
+  final RecordSigner authority = KeyFixtures.signer();
+  final ClusterSetStore store;
+  final RegistrationStore registrations;
+  final Map<RecordSlot, SignedRecord> node = new TreeMap<>();
+  final List<String> problems = new ArrayList<>();
+  InMemoryAuthority entities;
+  String fabricYaml;
+  String moreYaml = "";
 
-    final ClusterSetRecordLookup records =
-            new ClusterSetRecordLookup(
-                    this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
-    private final EffectiveIntentBuilder manifests;
-    private IntentReconciler reconciler;
-    private ClusterSetStoreSync controller;
-    private ClusterSetIntent declared = ClusterSetIntent.NONE;
+  final ClusterSetRecordLookup records =
+      new ClusterSetRecordLookup(
+          this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
+  private final EffectiveIntentBuilder manifests;
+  private IntentReconciler reconciler;
+  private ClusterSetStoreSync controller;
+  private ClusterSetIntent declared = ClusterSetIntent.NONE;
 
-    FakeClusterAuthority(Path directory, String name, int number) throws Exception {
-        this.name = name;
-        store = ClusterSetStore.in(directory);
-        registrations =
-                new RegistrationStore(Files.createDirectories(directory.resolve("registrations")));
-        manifests = new EffectiveIntentBuilder(directory.resolve("last-good"), _ -> List.of());
-        for (var each : List.of("cloud1", "edge1", "edge2")) {
-            KeyFixtures.register(registrations.directory(), each);
-        }
-        fabricYaml =
-                """
-                apiVersion: selvedge.io/v1alpha1
-                kind: Fabric
-                metadata: { name: NAME }
-                spec:
-                  zone: zone-NAME
-                  region: china
-                  clusterCIDRs: [PODS.0.0/16]
-                  serviceCIDRs: [10.96.0.0/16]
-                  fabricCIDR: 100.71.0.0/16
-                  podPools: [{ cidr: PODS.128.0/17, maskSize: 24 }]
-                  connectors: [{ node: cloud1, publicAddresses: ["198.51.100.1:4501"] }]
-                --- { apiVersion: v1, kind: Node, metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }, spec: { podCIDR: PODS.0.0/24 } }
-                --- { apiVersion: v1, kind: Node, metadata: { name: edge1, labels: { node-role.kubernetes.io/edge: "" } }, spec: { podCIDR: PODS.1.0/24 } }
-                --- { apiVersion: v1, kind: Node, metadata: { name: edge2, labels: { node-role.kubernetes.io/edge: "" } } }
-                """
-                        .replace("NAME", name)
-                        .replace("PODS", "10." + (100 + number));
-        entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
-        reconciler =
-                new IntentReconciler(
-                        new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-        controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
-        trust(1, authority);
-        settle();
+  FakeClusterAuthority(Path directory, String name, int number) throws Exception {
+    this.name = name;
+    store = ClusterSetStore.in(directory);
+    registrations =
+        new RegistrationStore(Files.createDirectories(directory.resolve("registrations")));
+    manifests = new EffectiveIntentBuilder(directory.resolve("last-good"), _ -> List.of());
+    for (var each : List.of("cloud1", "edge1", "edge2")) {
+      KeyFixtures.register(registrations.directory(), each);
     }
+    fabricYaml =
+        """
+        apiVersion: selvedge.io/v1alpha1
+        kind: Fabric
+        metadata: { name: NAME }
+        spec:
+          zone: zone-NAME
+          region: china
+          clusterCIDRs: [PODS.0.0/16]
+          serviceCIDRs: [10.96.0.0/16]
+          fabricCIDR: 100.71.0.0/16
+          podPools: [{ cidr: PODS.128.0/17, maskSize: 24 }]
+          connectors: [{ node: cloud1, publicAddresses: ["198.51.100.1:4501"] }]
+        --- { apiVersion: v1, kind: Node, metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }, spec: { podCIDR: PODS.0.0/24 } }
+        --- { apiVersion: v1, kind: Node, metadata: { name: edge1, labels: { node-role.kubernetes.io/edge: "" } }, spec: { podCIDR: PODS.1.0/24 } }
+        --- { apiVersion: v1, kind: Node, metadata: { name: edge2, labels: { node-role.kubernetes.io/edge: "" } } }
+        """
+            .replace("NAME", name)
+            .replace("PODS", "10." + (100 + number));
+    entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
+    reconciler =
+        new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
+    controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
+    trust(1, authority);
+    settle();
+  }
 
-    /** Restarts the authority with the given journal, and lets it recover the node's records. */
-    void restart(List<InMemoryAuthority.JournaledEvent> journal) throws Exception {
-        entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
-        entities.restore(journal);
-        reconciler =
-                new IntentReconciler(
-                        new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-        controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
-        settle();
+  /** Restarts the authority with the given journal, and lets it recover the node's records. */
+  void restart(List<InMemoryAuthority.JournaledEvent> journal) throws Exception {
+    entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
+    entities.restore(journal);
+    reconciler =
+        new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
+    controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
+    settle();
+  }
+
+  void trust(long version, RecordSigner... authorities) {
+    var listed = Stream.of(authorities).map(each -> each.key());
+    receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
+  }
+
+  View view() {
+    return View.of(SignedRecordFilters.decoded(node.values()), root.key());
+  }
+
+  void receive(Collection<SignedRecord> received) {
+    received.forEach(record ->
+        node.merge(
+            record.slot(),
+            record,
+            (old, now) -> now.version().compareTo(old.version()) > 0 ? now : old));
+  }
+
+  private List<SignedRecord> signedBy(RecordPublicKey writer) {
+    return node.values().stream()
+        .filter(record -> record.header().writer().equals(writer))
+        .toList();
+  }
+
+  /**
+   * Reconciles in the same order as the {@link IntentController}, until the view stops changing.
+   */
+  void settle() throws Exception {
+    do {
+      problems.clear();
+      var snapshot =
+          IntentSourceReadResult.Snapshot.concat(
+              List.of(
+                  ManifestReader.read("fabric.yaml", fabricYaml),
+                  moreYaml.isEmpty()
+                      ? new IntentSourceReadResult.Snapshot(List.of(), List.of())
+                      : ManifestReader.read("more.yaml", moreYaml)));
+      var loaded =
+          (IntentResult.Loaded)
+              manifests.update("test", RemoteClusterOverlapCheck.check(snapshot, view(), declared));
+      declared = loaded.intent().clusterSet();
+      var keys = registrations.read();
+      reconciler.recoverRecords(signedBy(authority.key()));
+      var plan =
+          controller.plan(
+              keys.withoutRevoked(loaded.intent()),
+              cluster -> snapshot.lacks("Cluster", cluster),
+              problem -> problems.add(problem.toString()));
+      loaded.errors().forEach(error -> problems.add(error.toString()));
+      plan.problems().forEach(problem -> problems.add(problem.at(loaded.good()).toString()));
+
+      reconciler
+          .reconcile(
+              new IntentReconciler.DesiredState(
+                  plan.intent(), keys.byNode(), keys.revoked(), new TreeSet<>()))
+          .forEach(problem -> problems.add(problem.toString()));
+      receive(reconciler.published());
+    } while (controller.isOutdated());
+  }
+
+  MemberClusterRanges ranges() {
+    return MemberClusterRanges.of(Objects.requireNonNull(view().settings()).payload(), declared);
+  }
+
+  MemberClusterRanges rangesAssignedBy(FakeClusterAuthority host) throws Exception {
+    var state = host.store.read().state();
+    var assigner = new ClusterSetRangeAssigner(side(), host.side(), state, host.declared, Map.of());
+    return ((ClusterSetRangeAssigner.Assigned) assigner.assign()).ranges();
+  }
+
+  private ClusterSetRangeAssigner.ClusterAddresses side() {
+    var settings = Objects.requireNonNull(view().settings()).payload();
+    return new ClusterSetRangeAssigner.ClusterAddresses(
+        ranges(), RemoteCidrLimits.of(settings, declared));
+  }
+
+  /** Performs the steps of the join protocol, without its network part. */
+  void join(FakeClusterAuthority host) throws Exception {
+    join(host, ranges());
+  }
+
+  void join(FakeClusterAuthority host, MemberClusterRanges assigned) throws Exception {
+    var profile =
+        LocalClusterProfileBuilder.signForJoin(authority, name, view(), node.values(), declared);
+    host.store.update(state -> state.admit(assigned, root.key(), profile));
+    host.settle();
+    var reply = host.records.hostRecords();
+    store.update(state -> state.join(host.name, host.root.key(), reply));
+    settle();
+  }
+
+  /** Exchanges admissions and profiles with another cluster until both have settled. */
+  void gossip(FakeClusterAuthority other) throws Exception {
+    for (int round = 0; round < 2; round++) {
+      other.settle();
+      receive(other.shared());
+      settle();
+      other.receive(shared());
     }
+    other.settle();
+  }
 
-    void trust(long version, RecordSigner... authorities) {
-        var listed = Stream.of(authorities).map(each -> each.key());
-        receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
-    }
+  private List<SignedRecord> shared() {
+    return node.values().stream()
+        .filter(record ->
+            record.scope() instanceof Scope.ClusterSet
+                || record.scope() instanceof Scope.OfMemberCluster)
+        .toList();
+  }
 
-    View view() {
-        return View.of(SignedRecordFilters.decoded(node.values()), root.key());
-    }
+  TrustedMemberCluster cluster(String cluster) {
+    return Objects.requireNonNull(
+        view().clusterSet().clusters().get(cluster),
+        () -> view().clusterSet().problems().toString());
+  }
 
-    void receive(Collection<SignedRecord> received) {
-        received.forEach(record ->
-                node.merge(
-                        record.slot(),
-                        record,
-                        (old, now) -> now.version().compareTo(old.version()) > 0 ? now : old));
-    }
-
-    private List<SignedRecord> signedBy(RecordPublicKey writer) {
-        return node.values().stream()
-                .filter(record -> record.header().writer().equals(writer))
-                .toList();
-    }
-
-    /**
-     * Reconciles in the same order as the {@link IntentController}, until the view stops changing.
-     */
-    void settle() throws Exception {
-        do {
-            problems.clear();
-            var snapshot =
-                    IntentSourceReadResult.Snapshot.concat(
-                            List.of(
-                                    ManifestReader.read("fabric.yaml", fabricYaml),
-                                    moreYaml.isEmpty()
-                                            ? new IntentSourceReadResult.Snapshot(
-                                                    List.of(), List.of())
-                                            : ManifestReader.read("more.yaml", moreYaml)));
-            var loaded =
-                    (IntentResult.Loaded)
-                            manifests.update(
-                                    "test",
-                                    RemoteClusterOverlapCheck.check(snapshot, view(), declared));
-            declared = loaded.intent().clusterSet();
-            var keys = registrations.read();
-            reconciler.recoverRecords(signedBy(authority.key()));
-            var plan =
-                    controller.plan(
-                            keys.withoutRevoked(loaded.intent()),
-                            cluster -> snapshot.lacks("Cluster", cluster),
-                            problem -> problems.add(problem.toString()));
-            loaded.errors().forEach(error -> problems.add(error.toString()));
-            plan.problems().forEach(problem -> problems.add(problem.at(loaded.good()).toString()));
-
-            reconciler
-                    .reconcile(
-                            new IntentReconciler.DesiredState(
-                                    plan.intent(), keys.byNode(), keys.revoked(), new TreeSet<>()))
-                    .forEach(problem -> problems.add(problem.toString()));
-            receive(reconciler.published());
-        } while (controller.isOutdated());
-    }
-
-    MemberClusterRanges ranges() {
-        return MemberClusterRanges.of(
-                Objects.requireNonNull(view().settings()).payload(), declared);
-    }
-
-    MemberClusterRanges rangesAssignedBy(FakeClusterAuthority host) throws Exception {
-        var state = host.store.read().state();
-        var assigner =
-                new ClusterSetRangeAssigner(side(), host.side(), state, host.declared, Map.of());
-        return ((ClusterSetRangeAssigner.Assigned) assigner.assign()).ranges();
-    }
-
-    private ClusterSetRangeAssigner.ClusterAddresses side() {
-        var settings = Objects.requireNonNull(view().settings()).payload();
-        return new ClusterSetRangeAssigner.ClusterAddresses(
-                ranges(), RemoteCidrLimits.of(settings, declared));
-    }
-
-    /** Performs the steps of the join protocol, without its network part. */
-    void join(FakeClusterAuthority host) throws Exception {
-        join(host, ranges());
-    }
-
-    void join(FakeClusterAuthority host, MemberClusterRanges assigned) throws Exception {
-        var profile =
-                LocalClusterProfileBuilder.signForJoin(
-                        authority, name, view(), node.values(), declared);
-        host.store.update(state -> state.admit(assigned, root.key(), profile));
-        host.settle();
-        var reply = host.records.hostRecords();
-        store.update(state -> state.join(host.name, host.root.key(), reply));
-        settle();
-    }
-
-    /** Exchanges admissions and profiles with another cluster until both have settled. */
-    void gossip(FakeClusterAuthority other) throws Exception {
-        for (int round = 0; round < 2; round++) {
-            other.settle();
-            receive(other.shared());
-            settle();
-            other.receive(shared());
-        }
-        other.settle();
-    }
-
-    private List<SignedRecord> shared() {
-        return node.values().stream()
-                .filter(record ->
-                        record.scope() instanceof Scope.ClusterSet
-                                || record.scope() instanceof Scope.OfMemberCluster)
-                .toList();
-    }
-
-    TrustedMemberCluster cluster(String cluster) {
-        return Objects.requireNonNull(
-                view().clusterSet().clusters().get(cluster),
-                () -> view().clusterSet().problems().toString());
-    }
-
-    Payload.NodeGrant grant(String nodeName) {
-        return view().grants().values().stream()
-                .map(View.TrustedPayload::payload)
-                .filter(grant -> grant.name().equals(nodeName))
-                .findAny()
-                .orElseThrow();
-    }
+  Payload.NodeGrant grant(String nodeName) {
+    return view().grants().values().stream()
+        .map(View.TrustedPayload::payload)
+        .filter(grant -> grant.name().equals(nodeName))
+        .findAny()
+        .orElseThrow();
+  }
 }

@@ -6,8 +6,8 @@ import io.selvedge.actors.persistence.JournalSettings;
 import java.nio.file.Path;
 
 class H2EntitySinkTest extends EntityReportSinkContract {
-    @Override
-    JournalSettings settings(Path directory) {
-        return JournalSettings.parse("h2", "", directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) {
+    return JournalSettings.parse("h2", "", directory);
+  }
 }

@@ -30,70 +30,69 @@ import org.junit.jupiter.api.io.TempDir;
  * trusts.
  */
 class IdentityTest {
-    private static final SecureRandom RANDOM = new SecureRandom();
+  private static final SecureRandom RANDOM = new SecureRandom();
 
-    @TempDir Path enrollment;
-    private final RecordKeyPair root = RecordKeyPair.generate(RANDOM);
-    private final RecordKeyPair authority = RecordKeyPair.generate(RANDOM);
-    private final RecordKeyPair node = RecordKeyPair.generate(RANDOM);
-    private final SignedRecord trust =
-            new OfflineRootKey(signer(root), "beijing").trust(1, List.of(authority.recordKey()));
+  @TempDir Path enrollment;
+  private final RecordKeyPair root = RecordKeyPair.generate(RANDOM);
+  private final RecordKeyPair authority = RecordKeyPair.generate(RANDOM);
+  private final RecordKeyPair node = RecordKeyPair.generate(RANDOM);
+  private final SignedRecord trust =
+      new OfflineRootKey(signer(root), "beijing").trust(1, List.of(authority.recordKey()));
 
-    @BeforeEach
-    void enroll() throws IOException {
-        Files.writeString(enrollment.resolve("root.pub"), root.recordKey().hex() + "\n");
-        AtomicFile.writeSecret(enrollment.resolve("record.key"), node.toPem());
-        RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(authority)));
-    }
+  @BeforeEach
+  void enroll() throws IOException {
+    Files.writeString(enrollment.resolve("root.pub"), root.recordKey().hex() + "\n");
+    AtomicFile.writeSecret(enrollment.resolve("record.key"), node.toPem());
+    RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(authority)));
+  }
 
-    @Test
-    void loadsIdentityGrantedByTrustedAuthority() throws IOException {
-        var identity = NodeIdentity.load(enrollment);
+  @Test
+  void loadsIdentityGrantedByTrustedAuthority() throws IOException {
+    var identity = NodeIdentity.load(enrollment);
 
-        assertThat(identity.subject()).isEqualTo(SmallFabric.subject(1));
-        assertThat(identity.root()).isEqualTo(root.recordKey());
-        assertThat(identity.grant().recordKey()).isEqualTo(node.recordKey());
-        assertThat(identity.records()).contains(trust);
-    }
+    assertThat(identity.subject()).isEqualTo(SmallFabric.subject(1));
+    assertThat(identity.root()).isEqualTo(root.recordKey());
+    assertThat(identity.grant().recordKey()).isEqualTo(node.recordKey());
+    assertThat(identity.records()).contains(trust);
+  }
 
-    @Test
-    void rejectsGrantSignedByUntrustedKey() throws IOException {
-        RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(node)));
-        assertThatThrownBy(() -> NodeIdentity.load(enrollment))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("enroll the node again");
-    }
+  @Test
+  void rejectsGrantSignedByUntrustedKey() throws IOException {
+    RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(node)));
+    assertThatThrownBy(() -> NodeIdentity.load(enrollment))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("enroll the node again");
+  }
 
-    @Test
-    void suggestsEnrollingAgainWhenRootKeyIsMissing() throws IOException {
-        Files.delete(enrollment.resolve("root.pub"));
-        assertThatThrownBy(() -> NodeIdentity.load(enrollment))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("root.pub is missing; enroll the node again");
-    }
+  @Test
+  void suggestsEnrollingAgainWhenRootKeyIsMissing() throws IOException {
+    Files.delete(enrollment.resolve("root.pub"));
+    assertThatThrownBy(() -> NodeIdentity.load(enrollment))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("root.pub is missing; enroll the node again");
+  }
 
-    private SignedRecord grant(RecordKeyPair writer) {
-        var subject = SmallFabric.subject(1);
-        var template = new SmallFabric("127.71.0.0/16", 1).identity(1, enrollment).grant();
-        var grant =
-                TestPayloads.grant(
-                        template.name(),
-                        template.roles(),
-                        template.site(),
-                        template.zone(),
-                        template.region(),
-                        template.fabricAddress(),
-                        template.podCidrs(),
-                        template.publicAddresses(),
-                        template.communities(),
-                        template.backbone(),
-                        node.recordKey(),
-                        template.ikeKey());
-        return signer(writer)
-                .sign(subject, new Scope.OfNode(subject), new RecordVersion(1, 1), grant);
-    }
+  private SignedRecord grant(RecordKeyPair writer) {
+    var subject = SmallFabric.subject(1);
+    var template = new SmallFabric("127.71.0.0/16", 1).identity(1, enrollment).grant();
+    var grant =
+        TestPayloads.grant(
+            template.name(),
+            template.roles(),
+            template.site(),
+            template.zone(),
+            template.region(),
+            template.fabricAddress(),
+            template.podCidrs(),
+            template.publicAddresses(),
+            template.communities(),
+            template.backbone(),
+            node.recordKey(),
+            template.ikeKey());
+    return signer(writer).sign(subject, new Scope.OfNode(subject), new RecordVersion(1, 1), grant);
+  }
 
-    private static RecordSigner signer(RecordKeyPair keys) {
-        return new RecordSigner(keys.privateKey(), keys.recordKey());
-    }
+  private static RecordSigner signer(RecordKeyPair keys) {
+    return new RecordSigner(keys.privateKey(), keys.recordKey());
+  }
 }

@@ -35,99 +35,97 @@ import java.util.concurrent.CompletableFuture;
  * A report sink backed by real entities and a database journal, both of which a test can restart.
  */
 final class JournaledEntities implements InspectableReportSink, AutoCloseable {
-    private static final RecordKeyPair KEYS = RecordKeyPair.generate(new SecureRandom());
-    private static final ObjectMapper JSON =
-            JsonMapper.builder()
-                    .addModule(new JournalJacksonModule())
-                    .addModule(new JavaTimeModule())
-                    .build();
+  private static final RecordKeyPair KEYS = RecordKeyPair.generate(new SecureRandom());
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .addModule(new JournalJacksonModule())
+          .addModule(new JavaTimeModule())
+          .build();
 
-    private final JournalSettings settings;
-    private volatile Running running;
+  private final JournalSettings settings;
+  private volatile Running running;
 
-    private record Running(Journal journal, LocalEntityClient entities, ReportSink sink) {}
+  private record Running(Journal journal, LocalEntityClient entities, ReportSink sink) {}
 
-    JournaledEntities(JournalSettings settings) throws JournalException {
-        this.settings = settings;
-        this.running = start();
+  JournaledEntities(JournalSettings settings) throws JournalException {
+    this.settings = settings;
+    this.running = start();
+  }
+
+  private Running start() throws JournalException {
+    var journal =
+        Journal.open(
+            settings, new CloudNodeCountCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
+    var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
+    var entities = new LocalEntityClient(journal, new EntityFactory("beijing", signer));
+    return new Running(journal, entities, new EntityReportSink(entities, InstantSource.system()));
+  }
+
+  /** Stops all actors, even in the middle of a command, and restarts them from the journal. */
+  void restart() throws JournalException {
+    close();
+    running = start();
+  }
+
+  @Override
+  public ReportSink sink() {
+    return (node, message) -> {
+      try {
+        return running.sink().submit(node, message);
+      } catch (RuntimeException stopped) {
+        return CompletableFuture.failedFuture(stopped);
+      }
+    };
+  }
+
+  @Override
+  public List<InMemoryReportSink.JournalEntry> journal() {
+    var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
+    for (var row : rows("Node|%")) {
+      var node = Subject.parse(row.entity().substring("Node|".length()));
+      JournaledReports.of(node, read(row, NodeEvent.class)).ifPresent(journal::add);
     }
+    return journal;
+  }
 
-    private Running start() throws JournalException {
-        var journal =
-                Journal.open(
-                        settings,
-                        new CloudNodeCountCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
-        var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
-        var entities = new LocalEntityClient(journal, new EntityFactory("beijing", signer));
-        return new Running(
-                journal, entities, new EntityReportSink(entities, InstantSource.system()));
-    }
+  /** Returns the journaled events of all Tunnel entities, oldest first. */
+  List<TunnelEvent> tunnels() {
+    return rows("Tunnel|%").stream().map(row -> read(row, TunnelEvent.class)).toList();
+  }
 
-    /** Stops all actors, even in the middle of a command, and restarts them from the journal. */
-    void restart() throws JournalException {
-        close();
-        running = start();
-    }
+  @Override
+  public void close() throws JournalException {
+    running.entities().close();
+    running.journal().close();
+  }
 
-    @Override
-    public ReportSink sink() {
-        return (node, message) -> {
-            try {
-                return running.sink().submit(node, message);
-            } catch (RuntimeException stopped) {
-                return CompletableFuture.failedFuture(stopped);
-            }
-        };
-    }
+  private record Row(String entity, String json) {}
 
-    @Override
-    public List<InMemoryReportSink.JournalEntry> journal() {
-        var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
-        for (var row : rows("Node|%")) {
-            var node = Subject.parse(row.entity().substring("Node|".length()));
-            JournaledReports.of(node, read(row, NodeEvent.class)).ifPresent(journal::add);
+  private List<Row> rows(String entities) {
+    var sql =
+        "SELECT persistence_id, event_payload FROM event_journal"
+            + " WHERE persistence_id LIKE ? ORDER BY ordering";
+    try (var connection = running.journal().reads().getConnection();
+        var query = connection.prepareStatement(sql)) {
+      query.setString(1, entities);
+      var rows = new ArrayList<Row>();
+      try (var found = query.executeQuery()) {
+        while (found.next()) {
+          var json = new String(found.getBytes(2), StandardCharsets.UTF_8);
+          rows.add(new Row(found.getString(1), json));
         }
-        return journal;
+      }
+      return rows;
+    } catch (SQLException failed) {
+      throw new IllegalStateException(failed);
     }
+  }
 
-    /** Returns the journaled events of all Tunnel entities, oldest first. */
-    List<TunnelEvent> tunnels() {
-        return rows("Tunnel|%").stream().map(row -> read(row, TunnelEvent.class)).toList();
+  private static <T> T read(Row row, Class<T> type) {
+    try {
+      return JSON.readValue(row.json(), type);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
     }
-
-    @Override
-    public void close() throws JournalException {
-        running.entities().close();
-        running.journal().close();
-    }
-
-    private record Row(String entity, String json) {}
-
-    private List<Row> rows(String entities) {
-        var sql =
-                "SELECT persistence_id, event_payload FROM event_journal"
-                        + " WHERE persistence_id LIKE ? ORDER BY ordering";
-        try (var connection = running.journal().reads().getConnection();
-                var query = connection.prepareStatement(sql)) {
-            query.setString(1, entities);
-            var rows = new ArrayList<Row>();
-            try (var found = query.executeQuery()) {
-                while (found.next()) {
-                    var json = new String(found.getBytes(2), StandardCharsets.UTF_8);
-                    rows.add(new Row(found.getString(1), json));
-                }
-            }
-            return rows;
-        } catch (SQLException failed) {
-            throw new IllegalStateException(failed);
-        }
-    }
-
-    private static <T> T read(Row row, Class<T> type) {
-        try {
-            return JSON.readValue(row.json(), type);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
-        }
-    }
+  }
 }

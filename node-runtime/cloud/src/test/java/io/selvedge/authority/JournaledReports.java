@@ -10,20 +10,20 @@ import java.util.Optional;
 
 /** Converts the events of a Node entity to {@link InMemoryReportSink} journal entries. */
 final class JournaledReports {
-    private JournaledReports() {}
+  private JournaledReports() {}
 
-    /** Returns the journal entry for the event, or empty if the event is not about reports. */
-    static Optional<InMemoryReportSink.JournalEntry> of(Subject node, NodeEvent event) {
-        return switch (event) {
-            case NodeEvent.Reported(var id, var what, _) ->
-                    Optional.of(new InMemoryReportSink.Entry(node, id.epoch(), id.number(), what));
-            case NodeEvent.ReportsLost(var first, var last, _, _, _) ->
-                    Optional.of(
-                            new InMemoryReportSink.SequenceGap(
-                                    node,
-                                    first.epoch(),
-                                    new ReceivedReportTracker.MissingRange(first.number(), last)));
-            default -> Optional.empty();
-        };
-    }
+  /** Returns the journal entry for the event, or empty if the event is not about reports. */
+  static Optional<InMemoryReportSink.JournalEntry> of(Subject node, NodeEvent event) {
+    return switch (event) {
+      case NodeEvent.Reported(var id, var what, _) ->
+          Optional.of(new InMemoryReportSink.Entry(node, id.epoch(), id.number(), what));
+      case NodeEvent.ReportsLost(var first, var last, _, _, _) ->
+          Optional.of(
+              new InMemoryReportSink.SequenceGap(
+                  node,
+                  first.epoch(),
+                  new ReceivedReportTracker.MissingRange(first.number(), last)));
+      default -> Optional.empty();
+    };
+  }
 }

@@ -30,120 +30,116 @@ import org.junit.jupiter.api.io.TempDir;
  * duplicates and reorders messages, and the edges, the gateway and the entities restart.
  */
 class JournaledReportsTest {
-    private static final int REPORTS_PER_ROUND = 60;
-    private static final int ROUNDS = 6;
-    private static final int EDGES = 2;
-    private static final Subject PEER = SmallFabric.subject(9);
+  private static final int REPORTS_PER_ROUND = 60;
+  private static final int ROUNDS = 6;
+  private static final int EDGES = 2;
+  private static final Subject PEER = SmallFabric.subject(9);
 
-    private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", EDGES);
-    private final ReportingNodes nodes = new ReportingNodes(fabric, new UnreliableNetwork(1));
-    private final List<InMemoryFileStorage> disks =
-            List.of(
-                    new InMemoryFileStorage(),
-                    new InMemoryFileStorage(),
-                    new InMemoryFileStorage());
-    private final RunningReporter[] runningNodes = new RunningReporter[EDGES + 1];
-    @TempDir private Path directory;
+  private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", EDGES);
+  private final ReportingNodes nodes = new ReportingNodes(fabric, new UnreliableNetwork(1));
+  private final List<InMemoryFileStorage> disks =
+      List.of(new InMemoryFileStorage(), new InMemoryFileStorage(), new InMemoryFileStorage());
+  private final RunningReporter[] runningNodes = new RunningReporter[EDGES + 1];
+  @TempDir private Path directory;
 
-    @Test
-    void journalsEachReportOnceAcrossRestarts() throws Exception {
-        try (nodes;
-                var entities = new JournaledEntities(JournalSettings.parse("h2", "", directory))) {
-            for (int node = 0; node <= EDGES; node++) {
-                startNode(node, entities, new ReportQueue(1_000));
-            }
-            for (int round = 0; round < ROUNDS; round++) {
-                var reports = reports(round * REPORTS_PER_ROUND, REPORTS_PER_ROUND);
-                for (int edge = 1; edge <= EDGES; edge++) {
-                    runningNode(edge).report(reports);
-                }
-                int threshold =
-                        round * EDGES * REPORTS_PER_ROUND
-                                + REPORTS_PER_ROUND / 2; // only part of the round has arrived
-                nodes.advanceUntil(() -> countGenerated(entities) >= threshold);
-                switch (round % 3) {
-                    case 0 -> entities.restart();
-                    case 1 -> restartNode(0, entities);
-                    default -> restartNode(1 + round % EDGES, entities);
-                }
-            }
-            nodes.advanceUntil(() ->
-                    countGenerated(entities) == EDGES * ROUNDS * REPORTS_PER_ROUND
-                            && IntStream.rangeClosed(1, EDGES)
-                                    .allMatch(each -> runningNode(each).isEmpty()));
-            for (int edge = 1; edge <= EDGES; edge++) {
-                check(entities, SmallFabric.subject(edge));
-            }
+  @Test
+  void journalsEachReportOnceAcrossRestarts() throws Exception {
+    try (nodes;
+        var entities = new JournaledEntities(JournalSettings.parse("h2", "", directory))) {
+      for (int node = 0; node <= EDGES; node++) {
+        startNode(node, entities, new ReportQueue(1_000));
+      }
+      for (int round = 0; round < ROUNDS; round++) {
+        var reports = reports(round * REPORTS_PER_ROUND, REPORTS_PER_ROUND);
+        for (int edge = 1; edge <= EDGES; edge++) {
+          runningNode(edge).report(reports);
         }
+        int threshold =
+            round * EDGES * REPORTS_PER_ROUND
+                + REPORTS_PER_ROUND / 2; // only part of the round has arrived
+        nodes.advanceUntil(() -> countGenerated(entities) >= threshold);
+        switch (round % 3) {
+          case 0 -> entities.restart();
+          case 1 -> restartNode(0, entities);
+          default -> restartNode(1 + round % EDGES, entities);
+        }
+      }
+      nodes.advanceUntil(() ->
+          countGenerated(entities) == EDGES * ROUNDS * REPORTS_PER_ROUND
+              && IntStream.rangeClosed(1, EDGES).allMatch(each -> runningNode(each).isEmpty()));
+      for (int edge = 1; edge <= EDGES; edge++) {
+        check(entities, SmallFabric.subject(edge));
+      }
     }
+  }
 
-    private static void check(JournaledEntities entities, Subject edge) {
-        var all = reports(0, ROUNDS * REPORTS_PER_ROUND);
-        assertThat(journaled(entities, edge))
-                .filteredOn(JournaledReportsTest::isGenerated)
-                .containsExactlyElementsOf(all);
-        assertThat(journaled(entities, edge))
-                .noneMatch(Report.LostReportsPlaceholder.class::isInstance);
-        assertThat(entities.tunnels())
-                .filteredOn(event -> event.origin().reporter().equals(edge))
-                .extracting(event -> ((TunnelEvent.StageChanged) event).cause())
-                .containsExactlyElementsOf(
-                        all.stream()
-                                .filter(Report.Tunnel.class::isInstance)
-                                .map(report -> ((Report.Tunnel) report).cause())
-                                .toList());
-    }
+  private static void check(JournaledEntities entities, Subject edge) {
+    var all = reports(0, ROUNDS * REPORTS_PER_ROUND);
+    assertThat(journaled(entities, edge))
+        .filteredOn(JournaledReportsTest::isGenerated)
+        .containsExactlyElementsOf(all);
+    assertThat(journaled(entities, edge))
+        .noneMatch(Report.LostReportsPlaceholder.class::isInstance);
+    assertThat(entities.tunnels())
+        .filteredOn(event -> event.origin().reporter().equals(edge))
+        .extracting(event -> ((TunnelEvent.StageChanged) event).cause())
+        .containsExactlyElementsOf(
+            all.stream()
+                .filter(Report.Tunnel.class::isInstance)
+                .map(report -> ((Report.Tunnel) report).cause())
+                .toList());
+  }
 
-    private void startNode(int node, JournaledEntities entities, ReportQueue queue) {
-        var sink = node == 0 ? entities.sink() : null;
-        runningNodes[node] = nodes.start(node, disks.get(node), fabric.signer(node), sink, queue);
-    }
+  private void startNode(int node, JournaledEntities entities, ReportQueue queue) {
+    var sink = node == 0 ? entities.sink() : null;
+    runningNodes[node] = nodes.start(node, disks.get(node), fabric.signer(node), sink, queue);
+  }
 
-    private void restartNode(int node, JournaledEntities entities) {
-        nodes.stop(runningNode(node));
-        startNode(node, entities, runningNode(node).queue());
-    }
+  private void restartNode(int node, JournaledEntities entities) {
+    nodes.stop(runningNode(node));
+    startNode(node, entities, runningNode(node).queue());
+  }
 
-    private RunningReporter runningNode(int node) {
-        return Objects.requireNonNull(runningNodes[node]);
-    }
+  private RunningReporter runningNode(int node) {
+    return Objects.requireNonNull(runningNodes[node]);
+  }
 
-    /**
-     * Counts the journaled reports that this test generated, ignoring the nodes' own start reports.
-     */
-    private static long countGenerated(JournaledEntities entities) {
-        return IntStream.rangeClosed(1, EDGES)
-                .mapToLong(edge ->
-                        journaled(entities, SmallFabric.subject(edge)).stream()
-                                .filter(JournaledReportsTest::isGenerated)
-                                .count())
-                .sum();
-    }
+  /**
+   * Counts the journaled reports that this test generated, ignoring the nodes' own start reports.
+   */
+  private static long countGenerated(JournaledEntities entities) {
+    return IntStream.rangeClosed(1, EDGES)
+        .mapToLong(edge ->
+            journaled(entities, SmallFabric.subject(edge)).stream()
+                .filter(JournaledReportsTest::isGenerated)
+                .count())
+        .sum();
+  }
 
-    private static List<Report> journaled(JournaledEntities entities, Subject edge) {
-        return entities.journal().stream()
-                .filter(each -> each.node().equals(edge))
-                .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
-                .toList();
-    }
+  private static List<Report> journaled(JournaledEntities entities, Subject edge) {
+    return entities.journal().stream()
+        .filter(each -> each.node().equals(edge))
+        .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
+        .toList();
+  }
 
-    private static boolean isGenerated(Report report) {
-        return switch (report) {
-            case Report.Tunnel _ -> true;
-            case Report.Started(var cause) -> cause.rule().startsWith("no ");
-            default -> false;
-        };
-    }
+  private static boolean isGenerated(Report report) {
+    return switch (report) {
+      case Report.Tunnel _ -> true;
+      case Report.Started(var cause) -> cause.rule().startsWith("no ");
+      default -> false;
+    };
+  }
 
-    /** Generates numbered reports, alternating between start reports and tunnel reports. */
-    private static List<Report> reports(int from, int count) {
-        return IntStream.range(from, from + count)
-                .<Report>mapToObj(number -> {
-                    var cause = ReportCause.of("no " + number);
-                    return number % 2 == 0
-                            ? new Report.Started(cause)
-                            : new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
-                })
-                .toList();
-    }
+  /** Generates numbered reports, alternating between start reports and tunnel reports. */
+  private static List<Report> reports(int from, int count) {
+    return IntStream.range(from, from + count)
+        .<Report>mapToObj(number -> {
+          var cause = ReportCause.of("no " + number);
+          return number % 2 == 0
+              ? new Report.Started(cause)
+              : new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
+        })
+        .toList();
+  }
 }

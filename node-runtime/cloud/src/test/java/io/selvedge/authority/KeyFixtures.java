@@ -18,40 +18,38 @@ import java.time.Instant;
 
 /** Generates keys, registrations and TLS stores for tests. */
 final class KeyFixtures {
-    private static final SecureRandom RANDOM = new SecureRandom();
+  private static final SecureRandom RANDOM = new SecureRandom();
 
-    private KeyFixtures() {}
+  private KeyFixtures() {}
 
-    static RecordSigner signer() {
-        var keys = RecordKeyPair.generate(RANDOM);
-        return new RecordSigner(keys.privateKey(), keys.recordKey());
-    }
+  static RecordSigner signer() {
+    var keys = RecordKeyPair.generate(RANDOM);
+    return new RecordSigner(keys.privateKey(), keys.recordKey());
+  }
 
-    static void writeNewKey(Path file) throws IOException {
-        AtomicFile.writeSecret(file, RecordKeyPair.generate(RANDOM).toPem());
-    }
+  static void writeNewKey(Path file) throws IOException {
+    AtomicFile.writeSecret(file, RecordKeyPair.generate(RANDOM).toPem());
+  }
 
-    static void register(Path directory, String node) throws IOException {
-        Files.writeString(
-                directory.resolve(node + ".properties"),
-                "record-key=%s\nike-key=%s\n"
-                        .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
-    }
+  static void register(Path directory, String node) throws IOException {
+    Files.writeString(
+        directory.resolve(node + ".properties"),
+        "record-key=%s\nike-key=%s\n"
+            .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
+  }
 
-    /** Writes TLS stores with new keys for a node into an existing directory. */
-    static TlsStores stores(CertificateAuthority issuer, IpAddress node, Path directory)
-            throws IOException {
-        var random = new SecureRandom();
-        var keys = IkeKeys.generate(random);
-        var certificate =
-                issuer.issue(
-                        new CertificateAuthority.CertificateSubject("test", "node", node),
-                        keys.ikeKey(),
-                        Instant.now(),
-                        random);
-        return TlsStores.write(
-                directory,
-                new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
-                random);
-    }
+  /** Writes TLS stores with new keys for a node into an existing directory. */
+  static TlsStores stores(CertificateAuthority issuer, IpAddress node, Path directory)
+      throws IOException {
+    var random = new SecureRandom();
+    var keys = IkeKeys.generate(random);
+    var certificate =
+        issuer.issue(
+            new CertificateAuthority.CertificateSubject("test", "node", node),
+            keys.ikeKey(),
+            Instant.now(),
+            random);
+    return TlsStores.write(
+        directory, new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()), random);
+  }
 }

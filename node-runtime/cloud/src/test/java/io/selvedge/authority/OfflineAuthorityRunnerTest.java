@@ -25,105 +25,103 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests generating the initial records of nodes from the demo's manifests. */
 class OfflineAuthorityRunnerTest {
-    @TempDir Path temp;
-    private AuthorityDirectories directories;
+  @TempDir Path temp;
+  private AuthorityDirectories directories;
 
-    OfflineAuthorityRunnerTest() {
-        this.directories = new AuthorityDirectories(Path.of(""), Path.of(""), Path.of(""));
-    }
+  OfflineAuthorityRunnerTest() {
+    this.directories = new AuthorityDirectories(Path.of(""), Path.of(""), Path.of(""));
+  }
 
-    @BeforeEach
-    void createDirectories() throws IOException {
-        directories = AuthorityFixtures.demoDirectories(temp);
-    }
+  @BeforeEach
+  void createDirectories() throws IOException {
+    directories = AuthorityFixtures.demoDirectories(temp);
+  }
 
-    @Test
-    void producesInitialRecordsForEachNode() throws IOException {
-        var enrolled = enroll();
+  @Test
+  void producesInitialRecordsForEachNode() throws IOException {
+    var enrolled = enroll();
 
-        assertThat(enrolled.problems()).isEmpty();
-        assertThat(enrolled.published())
-                .as(
-                        "the fabric settings, five grants, two Communities, one roster"
-                                + " per scope, the policy index and the pods of five nodes")
-                .hasSize(22)
-                .allMatch(new RecordVerifier());
-        assertThat(enrolled.grants())
-                .extracting(NodeGrant::name)
-                .containsExactlyInAnyOrder("cloud1", "edge1", "edge2", "edge3", "edge4");
-        var file = temp.resolve("records");
-        RecordBundleFile.write(
-                file, OfflineAuthorityRunner.recordsFor("edge1", enrolled.published()));
-        assertThat(RecordBundleFile.read(file))
-                .extracting(OfflineAuthorityRunnerTest::grantee)
-                .containsExactlyInAnyOrder(
-                        "FabricSettings", "cloud1", "edge1", "PolicySnapshotIndex", "NodePods");
-        assertThat(RecordBundleFile.read(file)).allMatch(new RecordVerifier());
-    }
+    assertThat(enrolled.problems()).isEmpty();
+    assertThat(enrolled.published())
+        .as(
+            "the fabric settings, five grants, two Communities, one roster"
+                + " per scope, the policy index and the pods of five nodes")
+        .hasSize(22)
+        .allMatch(new RecordVerifier());
+    assertThat(enrolled.grants())
+        .extracting(NodeGrant::name)
+        .containsExactlyInAnyOrder("cloud1", "edge1", "edge2", "edge3", "edge4");
+    var file = temp.resolve("records");
+    RecordBundleFile.write(file, OfflineAuthorityRunner.recordsFor("edge1", enrolled.published()));
+    assertThat(RecordBundleFile.read(file))
+        .extracting(OfflineAuthorityRunnerTest::grantee)
+        .containsExactlyInAnyOrder(
+            "FabricSettings", "cloud1", "edge1", "PolicySnapshotIndex", "NodePods");
+    assertThat(RecordBundleFile.read(file)).allMatch(new RecordVerifier());
+  }
 
-    @Test
-    void publishesNoPoliciesFromAnExcerptOfTheManifests() throws IOException {
-        var journal = JournalSettings.parse("h2", "", temp.resolve("excerpt"));
+  @Test
+  void publishesNoPoliciesFromAnExcerptOfTheManifests() throws IOException {
+    var journal = JournalSettings.parse("h2", "", temp.resolve("excerpt"));
 
-        var result = OfflineAuthorityRunner.run(directories, journal, new TreeSet<>(), false);
+    var result = OfflineAuthorityRunner.run(directories, journal, new TreeSet<>(), false);
 
-        assertThat(((OfflineAuthorityRunner.Result.Enrolled) result).published())
-                .isNotEmpty()
-                .noneMatch(record -> record.slot().type().isPolicy());
-    }
+    assertThat(((OfflineAuthorityRunner.Result.Enrolled) result).published())
+        .isNotEmpty()
+        .noneMatch(record -> record.slot().type().isPolicy());
+  }
 
-    @Test
-    void secondRunPublishesSameRecords() throws IOException {
-        var first = enroll();
+  @Test
+  void secondRunPublishesSameRecords() throws IOException {
+    var first = enroll();
 
-        var second = enroll();
+    var second = enroll();
 
-        assertThat(second.published())
-                .extracting(SignedRecord::bytes)
-                .containsExactlyInAnyOrderElementsOf(
-                        first.published().stream().map(SignedRecord::bytes).toList());
-    }
+    assertThat(second.published())
+        .extracting(SignedRecord::bytes)
+        .containsExactlyInAnyOrderElementsOf(
+            first.published().stream().map(SignedRecord::bytes).toList());
+  }
 
-    @Test
-    void reportsNodesWithoutValidRegistration() throws IOException {
-        Files.delete(directories.registrations().resolve("edge2.properties"));
-        Files.writeString(
-                directories.registrations().resolve("edge3.properties"), "record-key=00\n");
+  @Test
+  void reportsNodesWithoutValidRegistration() throws IOException {
+    Files.delete(directories.registrations().resolve("edge2.properties"));
+    Files.writeString(directories.registrations().resolve("edge3.properties"), "record-key=00\n");
 
-        assertThat(enroll().problems())
-                .hasSize(3)
-                .anyMatch(each -> each.contains("node edge2 has no registered keys"))
-                .anyMatch(each -> each.contains("edge3.properties"));
-    }
+    assertThat(enroll().problems())
+        .hasSize(3)
+        .anyMatch(each -> each.contains("node edge2 has no registered keys"))
+        .anyMatch(each -> each.contains("edge3.properties"));
+  }
 
-    @Test
-    void rejectsInvalidManifestsWithoutCreatingJournal() throws IOException {
-        Files.writeString(directories.intent().resolve("bad.yaml"), "kind: [");
-        assertThat(OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true))
-                .isInstanceOf(OfflineAuthorityRunner.Result.Rejected.class);
-        assertThat(directories.state().resolve("journal")).doesNotExist();
-    }
+  @Test
+  void rejectsInvalidManifestsWithoutCreatingJournal() throws IOException {
+    Files.writeString(directories.intent().resolve("bad.yaml"), "kind: [");
+    assertThat(OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true))
+        .isInstanceOf(OfflineAuthorityRunner.Result.Rejected.class);
+    assertThat(directories.state().resolve("journal")).doesNotExist();
+  }
 
-    @Test
-    void rejectsTruncatedRecordsFile() throws IOException {
-        var file = temp.resolve("records");
-        RecordBundleFile.write(file, enroll().published());
-        byte[] bytes = Files.readAllBytes(file);
-        Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
+  @Test
+  void rejectsTruncatedRecordsFile() throws IOException {
+    var file = temp.resolve("records");
+    RecordBundleFile.write(file, enroll().published());
+    byte[] bytes = Files.readAllBytes(file);
+    Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
 
-        assertThatThrownBy(() -> RecordBundleFile.read(file)).hasMessageContaining("enroll");
-    }
+    assertThatThrownBy(() -> RecordBundleFile.read(file)).hasMessageContaining("enroll");
+  }
 
-    private static String grantee(SignedRecord record) {
-        Payload payload = record.decode().map(DecodedRecord::payload).orElseThrow();
-        return payload instanceof NodeGrant grant ? grant.name() : payload.type().toString();
-    }
+  private static String grantee(SignedRecord record) {
+    Payload payload = record.decode().map(DecodedRecord::payload).orElseThrow();
+    return payload instanceof NodeGrant grant ? grant.name() : payload.type().toString();
+  }
 
-    private JournalSettings journal() {
-        return JournalSettings.parse("h2", "", directories.state());
-    }
+  private JournalSettings journal() {
+    return JournalSettings.parse("h2", "", directories.state());
+  }
 
-    private Enrolled enroll() throws IOException {
-        return (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
-    }
+  private Enrolled enroll() throws IOException {
+    return (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
+  }
 }

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
 class PostgresEntitySinkTest extends EntityReportSinkContract {
-    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
+  @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @Override
-    JournalSettings settings(Path directory) throws IOException {
-        var database = POSTGRES.newDatabase();
-        var password = Files.writeString(directory.resolve("password"), database.password() + "\n");
-        Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
-        return JournalSettings.parse(database.url(), password.toString(), directory);
-    }
+  @Override
+  JournalSettings settings(Path directory) throws IOException {
+    var database = POSTGRES.newDatabase();
+    var password = Files.writeString(directory.resolve("password"), database.password() + "\n");
+    Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
+    return JournalSettings.parse(database.url(), password.toString(), directory);
+  }
 }

@@ -22,53 +22,53 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RecordBatcherTest {
-    @Test
-    void batchesRecordsInOrderWhileListenerIsBusy() {
-        var records = records(4);
-        var batches = new CopyOnWriteArrayList<List<SignedRecord>>();
-        var unblock = new CompletableFuture<Boolean>();
-        var batcher = new RecordBatcher();
-        batcher.addListener(batch -> {
-            batches.add(batch);
-            unblock.join();
-        });
+  @Test
+  void batchesRecordsInOrderWhileListenerIsBusy() {
+    var records = records(4);
+    var batches = new CopyOnWriteArrayList<List<SignedRecord>>();
+    var unblock = new CompletableFuture<Boolean>();
+    var batcher = new RecordBatcher();
+    batcher.addListener(batch -> {
+      batches.add(batch);
+      unblock.join();
+    });
 
-        batcher.add(records.subList(0, 1));
-        await().until(() -> batches.size() == 1);
-        records.stream().skip(1).map(List::of).forEach(batcher::add);
-        unblock.complete(true);
+    batcher.add(records.subList(0, 1));
+    await().until(() -> batches.size() == 1);
+    records.stream().skip(1).map(List::of).forEach(batcher::add);
+    unblock.complete(true);
 
-        await().until(() -> batches.size() == 2);
-        assertThat(batches.getLast()).isEqualTo(records.subList(1, 4));
-    }
+    await().until(() -> batches.size() == 2);
+    assertThat(batches.getLast()).isEqualTo(records.subList(1, 4));
+  }
 
-    @Test
-    void forwardsTheRestOfALargeChangeWithoutDelay() {
-        var records = records(20);
-        var batches = new CopyOnWriteArrayList<List<SignedRecord>>();
-        var batcher = new RecordBatcher(Backoff.between(Duration.ofHours(1), Duration.ofHours(1)));
-        batcher.addListener(batches::add);
-        batcher.add(records.subList(0, 1));
-        await().until(() -> batches.size() == 1);
+  @Test
+  void forwardsTheRestOfALargeChangeWithoutDelay() {
+    var records = records(20);
+    var batches = new CopyOnWriteArrayList<List<SignedRecord>>();
+    var batcher = new RecordBatcher(Backoff.between(Duration.ofHours(1), Duration.ofHours(1)));
+    batcher.addListener(batches::add);
+    batcher.add(records.subList(0, 1));
+    await().until(() -> batches.size() == 1);
 
-        batcher.add(records.subList(1, 20));
-        batcher.flush();
+    batcher.add(records.subList(1, 20));
+    batcher.flush();
 
-        await().until(() -> batches.size() == 2);
-        assertThat(batches.getLast()).hasSize(19);
-    }
+    await().until(() -> batches.size() == 2);
+    assertThat(batches.getLast()).hasSize(19);
+  }
 
-    private static List<SignedRecord> records(int count) {
-        var keys = RecordKeyPair.generate(new SecureRandom());
-        var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
-        var endpoint = new Payload.Endpoint(List.of(), 500, 1);
-        return IntStream.rangeClosed(1, count)
-                .mapToObj(i ->
-                        signer.sign(
-                                new Subject("beijing", "edge1"),
-                                new Scope.Fabric(),
-                                new RecordVersion(0, i),
-                                endpoint))
-                .toList();
-    }
+  private static List<SignedRecord> records(int count) {
+    var keys = RecordKeyPair.generate(new SecureRandom());
+    var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
+    var endpoint = new Payload.Endpoint(List.of(), 500, 1);
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(i ->
+            signer.sign(
+                new Subject("beijing", "edge1"),
+                new Scope.Fabric(),
+                new RecordVersion(0, i),
+                endpoint))
+        .toList();
+  }
 }

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JournalMonitorTest {
-    private final ActiveProblems problems = new ActiveProblems();
+  private final ActiveProblems problems = new ActiveProblems();
 
-    @Test
-    void reportsFaultWhileClosedJournalHasFullDisk() {
-        new JournalMonitor(() -> null, problems).check();
-        assertThat(problems.all()).isEmpty();
+  @Test
+  void reportsFaultWhileClosedJournalHasFullDisk() {
+    new JournalMonitor(() -> null, problems).check();
+    assertThat(problems.all()).isEmpty();
 
-        new JournalMonitor(() -> Path.of("/proc"), problems).check(); // /proc never has free space
-        assertThat(problems.faults().get("journal")).contains("free some space");
-    }
+    new JournalMonitor(() -> Path.of("/proc"), problems).check(); // /proc never has free space
+    assertThat(problems.faults().get("journal")).contains("free some space");
+  }
 
-    @Test
-    void forcesRestartOnceClosedJournalHasFreeSpace(@TempDir Path directory) {
-        assertThatIllegalStateException()
-                .isThrownBy(new JournalMonitor(() -> directory, problems)::check);
-    }
+  @Test
+  void forcesRestartOnceClosedJournalHasFreeSpace(@TempDir Path directory) {
+    assertThatIllegalStateException()
+        .isThrownBy(new JournalMonitor(() -> directory, problems)::check);
+  }
 }

@@ -34,194 +34,192 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the revocation of offline edges, with real registrations and a fake clock. */
 class OfflineEdgeRevokerTest {
-    private static final String FABRIC =
-            """
-            apiVersion: selvedge.io/v1alpha1
-            kind: Fabric
-            metadata: { name: test }
-            spec:
-              clusterCIDRs: [10.244.0.0/16]
-              serviceCIDRs: [10.96.0.0/16]
-              connectors: [{ node: cloud1, publicAddresses: [192.168.77.2] }]
-              revokeAfterOffline: LIMIT
-            ---
-            apiVersion: v1
-            kind: Node
-            metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }
-            spec: { podCIDRs: [10.244.0.0/24] }
-            """;
+  private static final String FABRIC =
+      """
+      apiVersion: selvedge.io/v1alpha1
+      kind: Fabric
+      metadata: { name: test }
+      spec:
+        clusterCIDRs: [10.244.0.0/16]
+        serviceCIDRs: [10.96.0.0/16]
+        connectors: [{ node: cloud1, publicAddresses: [192.168.77.2] }]
+        revokeAfterOffline: LIMIT
+      ---
+      apiVersion: v1
+      kind: Node
+      metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }
+      spec: { podCIDRs: [10.244.0.0/24] }
+      """;
 
-    @TempDir private Path directory;
-    private final View view =
-            Fabrics.view(Fabrics.of(List.of(edge(1), edge(2), edge(3)), Map.of()));
-    private final ActiveProblems problems = new ActiveProblems();
-    private final Map<String, Instant> since = new HashMap<>(Map.of("node1", Instant.EPOCH));
-    private final Set<String> expected = new HashSet<>();
-    private final Set<String> reached = new HashSet<>(Set.of("node0", "node2", "node3"));
-    private NodeEnrollment enrollment;
-    private RegistrationStore registrations;
-    private OfflineEdgeRevoker revoker;
-    private Duration limit = Duration.ofHours(2);
-    private long nanos;
+  @TempDir private Path directory;
+  private final View view = Fabrics.view(Fabrics.of(List.of(edge(1), edge(2), edge(3)), Map.of()));
+  private final ActiveProblems problems = new ActiveProblems();
+  private final Map<String, Instant> since = new HashMap<>(Map.of("node1", Instant.EPOCH));
+  private final Set<String> expected = new HashSet<>();
+  private final Set<String> reached = new HashSet<>(Set.of("node0", "node2", "node3"));
+  private NodeEnrollment enrollment;
+  private RegistrationStore registrations;
+  private OfflineEdgeRevoker revoker;
+  private Duration limit = Duration.ofHours(2);
+  private long nanos;
 
-    @BeforeEach
-    void createAuthority() throws IOException {
-        var random = new SecureRandom();
-        var root = RootKeyDirectory.create(directory.resolve("root"), random);
-        var authority =
-                AuthorityDirectory.create(
-                        directory.resolve("authority"), root.signer(), "test", random);
-        enrollment =
-                new NodeEnrollment(
-                        authority,
-                        Files.createDirectory(directory.resolve("intent")),
-                        (_, _) -> new GrantAwaiter.PublishedRecords(List.of(), List.of()));
-        registrations = new RegistrationStore(authority.registrations());
-        for (int node = 0; node <= 3; node++) {
-            register(node, node);
-        }
-        restart();
+  @BeforeEach
+  void createAuthority() throws IOException {
+    var random = new SecureRandom();
+    var root = RootKeyDirectory.create(directory.resolve("root"), random);
+    var authority =
+        AuthorityDirectory.create(directory.resolve("authority"), root.signer(), "test", random);
+    enrollment =
+        new NodeEnrollment(
+            authority,
+            Files.createDirectory(directory.resolve("intent")),
+            (_, _) -> new GrantAwaiter.PublishedRecords(List.of(), List.of()));
+    registrations = new RegistrationStore(authority.registrations());
+    for (int node = 0; node <= 3; node++) {
+      register(node, node);
     }
+    restart();
+  }
 
-    @Test
-    void warnsDuringSecondHalfAndThenRevokes() throws IOException {
-        run(60);
-        assertThat(warning()).isEmpty();
-        run(1);
-        assertThat(warning()).startsWith("offline edges will be revoked: node1 in 1 h;");
-        run(59);
-        assertThat(revoked()).isEmpty();
-        run(1);
-        assertThat(revoked()).containsExactly("node1");
-    }
+  @Test
+  void warnsDuringSecondHalfAndThenRevokes() throws IOException {
+    run(60);
+    assertThat(warning()).isEmpty();
+    run(1);
+    assertThat(warning()).startsWith("offline edges will be revoked: node1 in 1 h;");
+    run(59);
+    assertThat(revoked()).isEmpty();
+    run(1);
+    assertThat(revoked()).containsExactly("node1");
+  }
 
-    @Test
-    void countsNoTimeWhileCloudReachesTooFewEdges() throws IOException {
-        run(119);
-        reached.remove("node2");
-        since.put("node2", Instant.EPOCH);
-        run(300);
-        assertThat(warning()).contains("fewer than half of the edges");
-        reached.add("node2");
-        run(14);
-        assertThat(revoked()).as("edges get time to reconnect").isEmpty();
-        run(1);
-        assertThat(revoked()).containsExactly("node1");
-    }
+  @Test
+  void countsNoTimeWhileCloudReachesTooFewEdges() throws IOException {
+    run(119);
+    reached.remove("node2");
+    since.put("node2", Instant.EPOCH);
+    run(300);
+    assertThat(warning()).contains("fewer than half of the edges");
+    reached.add("node2");
+    run(14);
+    assertThat(revoked()).as("edges get time to reconnect").isEmpty();
+    run(1);
+    assertThat(revoked()).containsExactly("node1");
+  }
 
-    @Test
-    void neverRevokesWhileNoEdgeIsReached() {
-        reached.retainAll(Set.of("node0"));
-        run(300);
-        assertThat(revoked()).isEmpty();
-    }
+  @Test
+  void neverRevokesWhileNoEdgeIsReached() {
+    reached.retainAll(Set.of("node0"));
+    run(300);
+    assertThat(revoked()).isEmpty();
+  }
 
-    @Test
-    void continuesCountAfterRestartOrStallWithoutCountingThem() {
-        run(41);
-        nanos += Duration.ofDays(9).toNanos();
-        restart();
-        run(40);
-        nanos += Duration.ofDays(9).toNanos();
-        run(40);
-        assertThat(revoked()).isEmpty();
-        run(1);
-        assertThat(revoked()).containsExactly("node1");
-    }
+  @Test
+  void continuesCountAfterRestartOrStallWithoutCountingThem() {
+    run(41);
+    nanos += Duration.ofDays(9).toNanos();
+    restart();
+    run(40);
+    nanos += Duration.ofDays(9).toNanos();
+    run(40);
+    assertThat(revoked()).isEmpty();
+    run(1);
+    assertThat(revoked()).containsExactly("node1");
+  }
 
-    @Test
-    void restartsCountForNewOutage() {
-        run(110);
-        since.put("node1", Instant.EPOCH.plusSeconds(1));
-        run(110);
-        assertThat(revoked()).isEmpty();
-    }
+  @Test
+  void restartsCountForNewOutage() {
+    run(110);
+    since.put("node1", Instant.EPOCH.plusSeconds(1));
+    run(110);
+    assertThat(revoked()).isEmpty();
+  }
 
-    @Test
-    void exemptsExpectedOutagesCloudNodesAndReachedEdges() {
-        expected.add("node1");
-        reached.remove("node0");
-        since.putAll(Map.of("node0", Instant.EPOCH, "node2", Instant.EPOCH));
-        run(300);
-        assertThat(warning()).isEmpty();
-        expected.clear();
-        run(120);
-        assertThat(revoked()).isEmpty();
-    }
+  @Test
+  void exemptsExpectedOutagesCloudNodesAndReachedEdges() {
+    expected.add("node1");
+    reached.remove("node0");
+    since.putAll(Map.of("node0", Instant.EPOCH, "node2", Instant.EPOCH));
+    run(300);
+    assertThat(warning()).isEmpty();
+    expected.clear();
+    run(120);
+    assertThat(revoked()).isEmpty();
+  }
 
-    @Test
-    void warnsBeforeRevokingAfterLimitIsSetOrLowered() {
-        limit = Duration.ZERO;
-        run(200);
-        limit = Duration.ofDays(1);
-        run(200);
-        assertThat(warning()).isEmpty();
-        limit = Duration.ofHours(2);
-        run(60);
-        assertThat(warning()).contains("node1 in 1 h");
-        assertThat(revoked()).isEmpty();
-        run(1);
-        assertThat(revoked()).containsExactly("node1");
-    }
+  @Test
+  void warnsBeforeRevokingAfterLimitIsSetOrLowered() {
+    limit = Duration.ZERO;
+    run(200);
+    limit = Duration.ofDays(1);
+    run(200);
+    assertThat(warning()).isEmpty();
+    limit = Duration.ofHours(2);
+    run(60);
+    assertThat(warning()).contains("node1 in 1 h");
+    assertThat(revoked()).isEmpty();
+    run(1);
+    assertThat(revoked()).containsExactly("node1");
+  }
 
-    @Test
-    void doesNotRevokeKeysOfReplacement() throws IOException {
-        register(1, 9);
-        run(130);
-        assertThat(revoked()).isEmpty();
-    }
+  @Test
+  void doesNotRevokeKeysOfReplacement() throws IOException {
+    register(1, 9);
+    run(130);
+    assertThat(revoked()).isEmpty();
+  }
 
-    @Test
-    void reportsCorruptCounts() throws IOException {
-        run(119);
-        Files.writeString(enrollment.authority().path().resolve("offline-seconds"), "limit x");
-        run(10);
-        assertThat(warning()).contains("offline-seconds is corrupt");
-        assertThat(revoked()).isEmpty();
-    }
+  @Test
+  void reportsCorruptCounts() throws IOException {
+    run(119);
+    Files.writeString(enrollment.authority().path().resolve("offline-seconds"), "limit x");
+    run(10);
+    assertThat(warning()).contains("offline-seconds is corrupt");
+    assertThat(revoked()).isEmpty();
+  }
 
-    @Test
-    void readsLimitFromFabric() throws IOException {
-        assertThat(declare("30d")).isEqualTo(Duration.ofDays(30));
-        assertThat(declare("72h")).isEqualTo(Duration.ofDays(3));
-        for (var invalid : List.of("6m", "0d", "30", "[1d]")) {
-            assertThatThrownBy(() -> declare(invalid))
-                    .hasMessageContainingAll("revokeAfterOffline", "72h or 30d");
-        }
+  @Test
+  void readsLimitFromFabric() throws IOException {
+    assertThat(declare("30d")).isEqualTo(Duration.ofDays(30));
+    assertThat(declare("72h")).isEqualTo(Duration.ofDays(3));
+    for (var invalid : List.of("6m", "0d", "30", "[1d]")) {
+      assertThatThrownBy(() -> declare(invalid))
+          .hasMessageContainingAll("revokeAfterOffline", "72h or 30d");
     }
+  }
 
-    private Duration declare(String value) throws IOException {
-        Files.writeString(
-                enrollment.manifests().resolve("fabric.yaml"), FABRIC.replace("LIMIT", value));
-        return enrollment.intent().revokeAfterOffline();
-    }
+  private Duration declare(String value) throws IOException {
+    Files.writeString(
+        enrollment.manifests().resolve("fabric.yaml"), FABRIC.replace("LIMIT", value));
+    return enrollment.intent().revokeAfterOffline();
+  }
 
-    private void register(int node, int key) throws IOException {
-        registrations.register(
-                "node" + node,
-                new NodeKeys(Fabrics.key(key), IkeKeys.generate(new SecureRandom()).ikeKey()));
-    }
+  private void register(int node, int key) throws IOException {
+    registrations.register(
+        "node" + node,
+        new NodeKeys(Fabrics.key(key), IkeKeys.generate(new SecureRandom()).ikeKey()));
+  }
 
-    private void restart() {
-        revoker = new OfflineEdgeRevoker(enrollment, problems, () -> nanos);
-    }
+  private void restart() {
+    revoker = new OfflineEdgeRevoker(enrollment, problems, () -> nanos);
+  }
 
-    private void run(int minutes) {
-        for (int i = 0; i < 2 * minutes; i++) {
-            nanos += Duration.ofSeconds(30).toNanos();
-            revoker.update(limit, view, new OfflineEdges(since, expected), reached);
-        }
+  private void run(int minutes) {
+    for (int i = 0; i < 2 * minutes; i++) {
+      nanos += Duration.ofSeconds(30).toNanos();
+      revoker.update(limit, view, new OfflineEdges(since, expected), reached);
     }
+  }
 
-    private Set<String> revoked() {
-        return registrations.read().revoked();
-    }
+  private Set<String> revoked() {
+    return registrations.read().revoked();
+  }
 
-    private String warning() {
-        return Objects.toString(problems.get(OfflineEdgeRevoker.CODE), "");
-    }
+  private String warning() {
+    return Objects.toString(problems.get(OfflineEdgeRevoker.CODE), "");
+  }
 
-    private static Fabrics.NodeShape edge(int number) {
-        return new Fabrics.NodeShape(number, "site", Fabrics.Attachment.ANNOTATED);
-    }
+  private static Fabrics.NodeShape edge(int number) {
+    return new Fabrics.NodeShape(number, "site", Fabrics.Attachment.ANNOTATED);
+  }
 }

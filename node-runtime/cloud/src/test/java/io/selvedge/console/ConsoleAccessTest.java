@@ -18,169 +18,167 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConsoleAccessTest {
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    private ConsoleFixture console;
+  private ConsoleFixture console;
 
-    @BeforeEach
-    void start() throws Exception {
-        console = new ConsoleFixture(directory);
+  @BeforeEach
+  void start() throws Exception {
+    console = new ConsoleFixture(directory);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    console.close();
+  }
+
+  @Test
+  void linkWorksOnceAndExpires() throws IOException {
+    var link = console.link();
+    var unused = console.link();
+
+    assertThat(console.get(link).header("set-cookie"))
+        .containsPattern("Path=/api/[\\w-]{32}/;")
+        .contains("HttpOnly", "SameSite=Strict");
+    for (var rejected : List.of(link, "/login", "/login?token=", unused + "x")) {
+      assertThat(console.get(rejected).headers())
+          .containsEntry("location", "/?login=expired")
+          .doesNotContainKey("set-cookie");
+    }
+    console.advance(ConsoleSessions.LINK_LIFETIME);
+    assertThat(console.get(unused).headers()).doesNotContainKey("set-cookie");
+  }
+
+  @Test
+  void logoutEndsOnlyTheLinkOrSessionOfItsToken() throws IOException {
+    var other = console.login();
+    var unused = console.link();
+    var used = console.link();
+    var login = console.login(used);
+    assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(200);
+
+    for (var link : List.of(unused, used, "/login?token=unknown")) {
+      assertThat(console.get(link.replace("/login", "/logout")).status()).isEqualTo(204);
     }
 
-    @AfterEach
-    void stop() throws Exception {
-        console.close();
+    assertThat(console.get(unused).headers()).doesNotContainKey("set-cookie");
+    assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(401);
+    assertThat(console.get(other.api() + "step", other.cookie()).status()).isEqualTo(200);
+  }
+
+  @Test
+  void apiNeedsTheCookieAndTheKeyOfOneSession() throws IOException {
+    var login = console.login();
+    var other = console.login();
+
+    assertThat(console.get(login.api() + "overview", login.cookie()).status()).isEqualTo(200);
+    for (var view : List.of("overview", "events", "why-not?from=a&to=b", "unknown")) {
+      assertThat(console.get(login.api() + view).status()).isEqualTo(401);
+      assertThat(console.get(login.api() + view, other.cookie()).status()).isEqualTo(401);
+      assertThat(console.get("/api/" + view, login.cookie()).status()).isEqualTo(401);
     }
+  }
 
-    @Test
-    void linkWorksOnceAndExpires() throws IOException {
-        var link = console.link();
-        var unused = console.link();
+  @Test
+  void sessionExpiresWhenIdleAndAtTheEndOfItsLifetime() throws IOException {
+    var idle = console.login();
+    var busy = console.login();
 
-        assertThat(console.get(link).header("set-cookie"))
-                .containsPattern("Path=/api/[\\w-]{32}/;")
-                .contains("HttpOnly", "SameSite=Strict");
-        for (var rejected : List.of(link, "/login", "/login?token=", unused + "x")) {
-            assertThat(console.get(rejected).headers())
-                    .containsEntry("location", "/?login=expired")
-                    .doesNotContainKey("set-cookie");
-        }
-        console.advance(ConsoleSessions.LINK_LIFETIME);
-        assertThat(console.get(unused).headers()).doesNotContainKey("set-cookie");
+    for (int hour = 1; hour < ConsoleSessions.SESSION_LIFETIME.toHours(); hour++) {
+      console.advance(Duration.ofHours(1));
+      assertThat(console.get(busy.api() + "step", busy.cookie()).status()).isEqualTo(200);
     }
+    assertThat(console.get(idle.api() + "step", idle.cookie()).status()).isEqualTo(401);
+    assertThat(console.server.stopIfUnused()).isFalse();
+    console.advance(Duration.ofHours(1));
+    assertThat(console.get(busy.api() + "step", busy.cookie()).status()).isEqualTo(401);
 
-    @Test
-    void logoutEndsOnlyTheLinkOrSessionOfItsToken() throws IOException {
-        var other = console.login();
-        var unused = console.link();
-        var used = console.link();
-        var login = console.login(used);
-        assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(200);
+    assertThat(console.server.stopIfUnused()).isTrue();
+    assertThatThrownBy(() -> console.get("/")).isInstanceOf(IOException.class);
+    var again = console.login();
+    assertThat(console.get(again.api() + "step", again.cookie()).status()).isEqualTo(200);
+  }
 
-        for (var link : List.of(unused, used, "/login?token=unknown")) {
-            assertThat(console.get(link.replace("/login", "/logout")).status()).isEqualTo(204);
-        }
+  @Test
+  void rejectsOtherHostsAndOriginsButAcceptsForwardedPorts() throws IOException {
+    var login = console.login();
+    var request = "GET " + login.api() + "step";
+    var link = console.link();
 
-        assertThat(console.get(unused).headers()).doesNotContainKey("set-cookie");
-        assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(401);
-        assertThat(console.get(other.api() + "step", other.cookie()).status()).isEqualTo(200);
+    for (var host : List.of("", "evil.example", "localhost.evil.example", "127.0.0.1:1@a")) {
+      assertThat(console.send(request, host, login.cookie()).status()).isEqualTo(403);
+      assertThat(console.send("GET " + link, host).status()).isEqualTo(403);
     }
-
-    @Test
-    void apiNeedsTheCookieAndTheKeyOfOneSession() throws IOException {
-        var login = console.login();
-        var other = console.login();
-
-        assertThat(console.get(login.api() + "overview", login.cookie()).status()).isEqualTo(200);
-        for (var view : List.of("overview", "events", "why-not?from=a&to=b", "unknown")) {
-            assertThat(console.get(login.api() + view).status()).isEqualTo(401);
-            assertThat(console.get(login.api() + view, other.cookie()).status()).isEqualTo(401);
-            assertThat(console.get("/api/" + view, login.cookie()).status()).isEqualTo(401);
-        }
+    for (var header :
+        List.of(
+            "Host: localhost:81",
+            "Origin: null",
+            "Origin: http://localhost:82",
+            "Sec-Fetch-Site: same-site",
+            "Sec-Fetch-Site: cross-site")) {
+      assertThat(console.send(request, "localhost:81", login.cookie(), header).status())
+          .as(header)
+          .isEqualTo(403);
     }
-
-    @Test
-    void sessionExpiresWhenIdleAndAtTheEndOfItsLifetime() throws IOException {
-        var idle = console.login();
-        var busy = console.login();
-
-        for (int hour = 1; hour < ConsoleSessions.SESSION_LIFETIME.toHours(); hour++) {
-            console.advance(Duration.ofHours(1));
-            assertThat(console.get(busy.api() + "step", busy.cookie()).status()).isEqualTo(200);
-        }
-        assertThat(console.get(idle.api() + "step", idle.cookie()).status()).isEqualTo(401);
-        assertThat(console.server.stopIfUnused()).isFalse();
-        console.advance(Duration.ofHours(1));
-        assertThat(console.get(busy.api() + "step", busy.cookie()).status()).isEqualTo(401);
-
-        assertThat(console.server.stopIfUnused()).isTrue();
-        assertThatThrownBy(() -> console.get("/")).isInstanceOf(IOException.class);
-        var again = console.login();
-        assertThat(console.get(again.api() + "step", again.cookie()).status()).isEqualTo(200);
+    for (var host : List.of("localhost:81", "127.0.0.1", "[::1]:9000")) {
+      var origin = "Origin: http://" + host;
+      assertThat(console.send(request, host, login.cookie(), origin).status()).isEqualTo(200);
     }
+  }
 
-    @Test
-    void rejectsOtherHostsAndOriginsButAcceptsForwardedPorts() throws IOException {
-        var login = console.login();
-        var request = "GET " + login.api() + "step";
-        var link = console.link();
+  @Test
+  void acceptsOnlyGet() throws IOException {
+    var link = console.link();
 
-        for (var host : List.of("", "evil.example", "localhost.evil.example", "127.0.0.1:1@a")) {
-            assertThat(console.send(request, host, login.cookie()).status()).isEqualTo(403);
-            assertThat(console.send("GET " + link, host).status()).isEqualTo(403);
-        }
-        for (var header :
-                List.of(
-                        "Host: localhost:81",
-                        "Origin: null",
-                        "Origin: http://localhost:82",
-                        "Sec-Fetch-Site: same-site",
-                        "Sec-Fetch-Site: cross-site")) {
-            assertThat(console.send(request, "localhost:81", login.cookie(), header).status())
-                    .as(header)
-                    .isEqualTo(403);
-        }
-        for (var host : List.of("localhost:81", "127.0.0.1", "[::1]:9000")) {
-            var origin = "Origin: http://" + host;
-            assertThat(console.send(request, host, login.cookie(), origin).status()).isEqualTo(200);
-        }
+    for (var method : List.of("POST", "PUT", "DELETE", "OPTIONS", "HEAD", "TRACE")) {
+      assertThat(console.send(method + " " + link, "localhost").status()).isEqualTo(405);
     }
+    assertThat(console.get(link).headers()).containsKey("set-cookie");
+  }
 
-    @Test
-    void acceptsOnlyGet() throws IOException {
-        var link = console.link();
+  @Test
+  void servesOnlyTheFilesOfTheFrontEnd() throws IOException {
+    console.link();
 
-        for (var method : List.of("POST", "PUT", "DELETE", "OPTIONS", "HEAD", "TRACE")) {
-            assertThat(console.send(method + " " + link, "localhost").status()).isEqualTo(405);
-        }
-        assertThat(console.get(link).headers()).containsKey("set-cookie");
+    for (var library : List.of("preact", "hooks", "htm")) {
+      var response = console.get("/vendor/%s.js".formatted(library));
+      assertThat(response.body()).contains("export").doesNotContain("from\"preact\"");
+      assertThat(response.header("content-type")).startsWith("text/javascript");
+      assertThat(response.header("content-security-policy")).startsWith("default-src 'none'");
     }
-
-    @Test
-    void servesOnlyTheFilesOfTheFrontEnd() throws IOException {
-        console.link();
-
-        for (var library : List.of("preact", "hooks", "htm")) {
-            var response = console.get("/vendor/%s.js".formatted(library));
-            assertThat(response.body()).contains("export").doesNotContain("from\"preact\"");
-            assertThat(response.header("content-type")).startsWith("text/javascript");
-            assertThat(response.header("content-security-policy")).startsWith("default-src 'none'");
-        }
-        for (var path :
-                List.of(
-                        "/../ConsoleServer.class",
-                        "/../../api/openapi.json",
-                        "/%2e%2e/web/index.html",
-                        "/../web/index.html",
-                        "/..%2fweb/index.html",
-                        "/../../../../META-INF/resources/_static/htm/3.1.1/dist/htm.js",
-                        "/META-INF/resources/_static/htm.js",
-                        "/index.html%00.js",
-                        "/vendor/",
-                        "/v1/console")) {
-            assertThat(console.get(path).status()).as(path).isEqualTo(404);
-        }
+    for (var path :
+        List.of(
+            "/../ConsoleServer.class",
+            "/../../api/openapi.json",
+            "/%2e%2e/web/index.html",
+            "/../web/index.html",
+            "/..%2fweb/index.html",
+            "/../../../../META-INF/resources/_static/htm/3.1.1/dist/htm.js",
+            "/META-INF/resources/_static/htm.js",
+            "/index.html%00.js",
+            "/vendor/",
+            "/v1/console")) {
+      assertThat(console.get(path).status()).as(path).isEqualTo(404);
     }
+  }
 
-    @Test
-    void limitsTheNumberOfEventStreams() throws IOException {
-        var login = console.login();
-        var streams = new ArrayList<Socket>();
-        try {
-            for (int i = 0; i < ConsoleHandler.MAX_STREAMS; i++) {
-                streams.add(
-                        console.connect(
-                                "GET " + login.api() + "events", "localhost", login.cookie()));
-                assertThat(streams.getLast().getInputStream().readNBytes(12))
-                        .asString(UTF_8)
-                        .endsWith("200");
-            }
-            assertThat(console.get(login.api() + "events", login.cookie()).status()).isEqualTo(429);
-            assertThat(console.get(login.api() + "nodes", login.cookie()).status()).isEqualTo(200);
-        } finally {
-            for (var stream : streams) {
-                stream.close();
-            }
-        }
+  @Test
+  void limitsTheNumberOfEventStreams() throws IOException {
+    var login = console.login();
+    var streams = new ArrayList<Socket>();
+    try {
+      for (int i = 0; i < ConsoleHandler.MAX_STREAMS; i++) {
+        streams.add(console.connect("GET " + login.api() + "events", "localhost", login.cookie()));
+        assertThat(streams.getLast().getInputStream().readNBytes(12))
+            .asString(UTF_8)
+            .endsWith("200");
+      }
+      assertThat(console.get(login.api() + "events", login.cookie()).status()).isEqualTo(429);
+      assertThat(console.get(login.api() + "nodes", login.cookie()).status()).isEqualTo(200);
+    } finally {
+      for (var stream : streams) {
+        stream.close();
+      }
     }
+  }
 }

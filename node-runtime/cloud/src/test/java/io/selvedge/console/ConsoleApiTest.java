@@ -43,423 +43,395 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ConsoleApiTest {
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    private ConsoleFixture console;
-    private ConsoleFixture.Login login;
+  private ConsoleFixture console;
+  private ConsoleFixture.Login login;
 
-    @BeforeEach
-    void start() throws Exception {
-        console = new ConsoleFixture(directory);
-        login = console.login();
+  @BeforeEach
+  void start() throws Exception {
+    console = new ConsoleFixture(directory);
+    login = console.login();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    console.close();
+  }
+
+  @Test
+  void sumsHealthyFabricBySite() throws IOException {
+    var overview = get("overview");
+
+    assertThat(overview.path("problems")).isEmpty();
+    assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(4);
+    assertThat(overview.at("/tunnels/direct").asInt()).isEqualTo(4);
+    assertThat(overview.at("/tunnels/lost").asInt(-1)).isZero();
+    assertThat(texts(overview, "sites", "name")).containsExactly("(cloud)", "plant", "shop");
+    assertThat(overview.at("/sites/1/tunnels/direct").asInt()).isEqualTo(1);
+    assertThat(overview.at("/sites/1/uplinks/direct").asInt()).isEqualTo(2);
+    assertThat(texts(overview, "links", "b")).containsExactly("plant", "shop");
+    assertThat(overview.at("/map/tunnels/0").fieldNames())
+        .toIterable()
+        .containsExactlyInAnyOrder(
+            "a", "b", "aSite", "bSite", "state", "reported", "since", "cause", "backbone", "ends");
+    assertThat(overview.at("/map/tunnels/0/ends/0/state").asText()).isEqualTo("direct");
+    assertThat(overview.path("now").asText()).isEqualTo(minute(20));
+  }
+
+  @Test
+  void showsOfflineSiteAsOneProblem() throws Exception {
+    console.report(0, 1, TunnelStage.LOST, 10);
+    console.report(0, 2, TunnelStage.LOST, 10);
+
+    var overview = get("overview");
+
+    assertThat(texts(overview, "problems", "kind")).containsExactly("offline");
+    assertThat(overview.at("/partitions/0/nodes").toString()).isEqualTo("[\"edge1\",\"edge2\"]");
+    assertThat(overview.at("/partitions/0/confirmed").asBoolean(true)).isFalse();
+    var node = get("node?name=edge1");
+    assertThat(node.at("/node/state").asText()).isEqualTo("offline");
+    assertThat(node.at("/node/lastSeen").asText()).isEqualTo(minute(10));
+    assertThat(node.path("problems")).hasSize(1);
+    assertThat(texts(node, "tunnels", "state")).containsExactly("lost", "unknown");
+  }
+
+  @Test
+  void replaysPartitionThatLateReportsHaveConfirmed() throws Exception {
+    for (int edge = 1; edge <= 2; edge++) {
+      for (var end : List.of(0, edge)) {
+        console.report(end, edge - end, TunnelStage.LOST, 10);
+        console.report(end, edge - end, TunnelStage.ESTABLISHED, 15);
+      }
     }
+    var during = "at=" + minute(12);
 
-    @AfterEach
-    void stop() throws Exception {
-        console.close();
-    }
+    assertThat(get("overview").path("partitions")).isEmpty();
+    assertThat(get("overview?at=" + minute(5)).path("partitions")).isEmpty();
+    assertThat(get("overview?" + during).at("/partitions/0/confirmed").asBoolean()).isTrue();
+    assertThat(get("why-not?from=edge1&to=edge2&" + during).path("broken").isNull()).isTrue();
+    assertThat(get("why-not?from=edge1&to=edge3&" + during).at("/broken/message").asText())
+        .contains("between cloud1 and edge1 was lost");
+    assertThat(texts(get("tunnel?a=edge1&b=cloud1&" + during), "history", "event"))
+        .containsExactly("lost", "lost", "established", "established");
+    assertThat(get("step?" + during).path("next").asText()).isEqualTo(minute(15));
+    assertThat(texts(get("timeline?buckets=3"), "buckets", "problems"))
+        .containsExactly("0", "4", "0");
+    assertThat(console.nodeQueries).allMatch(DiagnosticsRequest.Checks.class::isInstance);
+  }
 
-    @Test
-    void sumsHealthyFabricBySite() throws IOException {
-        var overview = get("overview");
-
-        assertThat(overview.path("problems")).isEmpty();
-        assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(4);
-        assertThat(overview.at("/tunnels/direct").asInt()).isEqualTo(4);
-        assertThat(overview.at("/tunnels/lost").asInt(-1)).isZero();
-        assertThat(texts(overview, "sites", "name")).containsExactly("(cloud)", "plant", "shop");
-        assertThat(overview.at("/sites/1/tunnels/direct").asInt()).isEqualTo(1);
-        assertThat(overview.at("/sites/1/uplinks/direct").asInt()).isEqualTo(2);
-        assertThat(texts(overview, "links", "b")).containsExactly("plant", "shop");
-        assertThat(overview.at("/map/tunnels/0").fieldNames())
-                .toIterable()
-                .containsExactlyInAnyOrder(
-                        "a",
-                        "b",
-                        "aSite",
-                        "bSite",
-                        "state",
-                        "reported",
-                        "since",
-                        "cause",
-                        "backbone",
-                        "ends");
-        assertThat(overview.at("/map/tunnels/0/ends/0/state").asText()).isEqualTo("direct");
-        assertThat(overview.path("now").asText()).isEqualTo(minute(20));
-    }
-
-    @Test
-    void showsOfflineSiteAsOneProblem() throws Exception {
-        console.report(0, 1, TunnelStage.LOST, 10);
-        console.report(0, 2, TunnelStage.LOST, 10);
-
-        var overview = get("overview");
-
-        assertThat(texts(overview, "problems", "kind")).containsExactly("offline");
-        assertThat(overview.at("/partitions/0/nodes").toString())
-                .isEqualTo("[\"edge1\",\"edge2\"]");
-        assertThat(overview.at("/partitions/0/confirmed").asBoolean(true)).isFalse();
-        var node = get("node?name=edge1");
-        assertThat(node.at("/node/state").asText()).isEqualTo("offline");
-        assertThat(node.at("/node/lastSeen").asText()).isEqualTo(minute(10));
-        assertThat(node.path("problems")).hasSize(1);
-        assertThat(texts(node, "tunnels", "state")).containsExactly("lost", "unknown");
-    }
-
-    @Test
-    void replaysPartitionThatLateReportsHaveConfirmed() throws Exception {
-        for (int edge = 1; edge <= 2; edge++) {
-            for (var end : List.of(0, edge)) {
-                console.report(end, edge - end, TunnelStage.LOST, 10);
-                console.report(end, edge - end, TunnelStage.ESTABLISHED, 15);
-            }
-        }
-        var during = "at=" + minute(12);
-
-        assertThat(get("overview").path("partitions")).isEmpty();
-        assertThat(get("overview?at=" + minute(5)).path("partitions")).isEmpty();
-        assertThat(get("overview?" + during).at("/partitions/0/confirmed").asBoolean()).isTrue();
-        assertThat(get("why-not?from=edge1&to=edge2&" + during).path("broken").isNull()).isTrue();
-        assertThat(get("why-not?from=edge1&to=edge3&" + during).at("/broken/message").asText())
-                .contains("between cloud1 and edge1 was lost");
-        assertThat(texts(get("tunnel?a=edge1&b=cloud1&" + during), "history", "event"))
-                .containsExactly("lost", "lost", "established", "established");
-        assertThat(get("step?" + during).path("next").asText()).isEqualTo(minute(15));
-        assertThat(texts(get("timeline?buckets=3"), "buckets", "problems"))
-                .containsExactly("0", "4", "0");
-        assertThat(console.nodeQueries).allMatch(DiagnosticsRequest.Checks.class::isInstance);
-    }
-
-    @Test
-    void listsProblemsWorstFirstWithRemedies() throws Exception {
-        console.findings =
-                Json.write(
-                        Map.of(
-                                "nodes",
-                                List.of(
-                                        NodeCheckResults.of(
-                                                "edge1",
-                                                1,
-                                                List.of(),
-                                                List.of(
-                                                        Problem.warning(
-                                                                "dns: slow upstream",
-                                                                "check resolv.conf"))))));
-        console.health(2, HealthChange.Level.DEGRADED, "filter: rules missing; restart nft", 10);
-        console.lastSeen.put("edge3", AuditEventFactory.minute(18));
-        console.health(0, HealthChange.Level.DOWN, "ipsec: the daemon stopped", 10);
-
-        var overview = await(each -> !each.path("checkedAt").isNull());
-
-        assertThat(texts(overview, "problems", "title"))
-                .containsExactly(
-                        "cloud1 is down",
-                        "edge2 is degraded",
-                        "Site shop is offline",
-                        "edge1 has a warning");
-        assertThat(texts(overview, "problems", "detail"))
-                .contains("filter: rules missing; restart nft", "dns: slow upstream");
-        assertThat(texts(overview, "problems", "remedy"))
-                .contains("Check resolv.conf")
-                .doesNotContain("");
-    }
-
-    @Test
-    void replaysSurvivingSiteAsOneOfflineSiteWithoutNodesThatAreDown() throws Exception {
-        for (int edge = 1; edge <= 2; edge++) {
-            console.health(
-                    edge,
-                    HealthChange.Level.DOWN,
-                    LocalNodeHealth.ISOLATED_MESSAGE + ": no reply",
-                    10);
-            console.health(edge, HealthChange.Level.HEALTHY, "recovered", 15);
-            for (var end : List.of(0, edge)) {
-                console.report(end, edge - end, TunnelStage.LOST, 10);
-                console.report(end, edge - end, TunnelStage.ESTABLISHED, 15);
-            }
-        }
-
-        var overview = get("overview?at=" + minute(12));
-
-        assertThat(texts(overview, "problems", "title")).containsExactly("Site plant is offline");
-        assertThat(overview.at("/problems/0/detail").asText())
-                .contains("still reach their neighbors");
-        assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(2);
-        assertThat(get("tunnel?a=edge1&b=edge2&at=" + minute(12)).at("/tunnel/state").asText())
-                .isEqualTo("direct");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"expected-offline", "spare"})
-    void listsNoProblemForNodeThatIsExpectedToBeOffline(String label) throws Exception {
-        var expected = Map.of("selvedge.io/" + label, "true");
-        console.declare(Map.of("edge1", expected, "edge3", expected), PolicyIntent.EMPTY);
-        console.report(0, 3, TunnelStage.LOST, 10);
-
-        var overview = get("overview");
-
-        assertThat(overview.path("problems")).isEmpty();
-        assertThat(texts(overview, "sites", "expectedOffline")).containsExactly("0", "0", "1");
-        assertThat(texts(get("nodes?q=" + label + "%3Dtrue"), "nodes", "state"))
-                .containsExactly("healthy", "offline");
-    }
-
-    @Test
-    void showsTheFixThatTheAuditLogOmits() throws Exception {
-        console.health(
-                3, HealthChange.Level.DOWN, "dropped by chain forward of table inet sho…", 10);
-        var problem =
-                Problem.error(
-                        "dropped by chain forward of table inet shopfw", "run 'nft insert rule'");
-        var measured = new Measurements("1", null, null, null, null, List.of(), List.of(problem));
-        console.statistics.put(
-                "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(9), measured));
-        assertThat(get("overview").at("/problems/0/detail").asText())
-                .as("the statistics are older than the fault")
-                .endsWith("sho…");
-
-        console.statistics.put(
-                "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(19), measured));
-
-        var overview =
-                await(each ->
-                        each.at("/problems/0/remedy").asText().equals("Run 'nft insert rule'"));
-        assertThat(texts(overview, "problems", "detail")).containsExactly(problem.message());
-    }
-
-    @Test
-    void sortsAndSearchesNodesByTheirStatistics() throws IOException {
-        measure("edge1", "0.2.0", "203.0.113.10", NatBehavior.SYMMETRIC, 9);
-        measure("edge2", "0.1.0", "203.0.113.9", NatBehavior.NONE, 100);
-        measure("edge3", "0.2.0", "198.51.100.1", NatBehavior.PORT_CHANGING, 20);
-
-        for (var column : List.of("rtt", "loss", "data", "drops")) {
-            assertThat(names("nodes?sort=" + column))
-                    .containsExactly("edge1", "edge3", "edge2", "cloud1");
-            assertThat(names("nodes?order=descending&sort=" + column))
-                    .containsExactly("edge2", "edge3", "edge1", "cloud1");
-        }
-        assertThat(names("nodes?sort=address"))
-                .containsExactly("edge3", "edge2", "edge1", "cloud1");
-        assertThat(names("nodes?sort=nat&order=descending&limit=1")).containsExactly("edge1");
-        assertThat(names("nodes?q=0.2.0")).containsExactly("edge1", "edge3");
-        assertThat(names("nodes?q=port-changing")).containsExactly("edge3");
-        assertThat(names("nodes?q=113.9")).containsExactly("edge2");
-        assertThat(get("node?name=edge1&at=" + minute(5)).at("/node/statistics").isNull()).isTrue();
-    }
-
-    @Test
-    void listsCommunitiesWithTheStatesOfTheirMembers() throws Exception {
-        console.write(console.events.community("line", 0, 1, 3));
-        console.write(console.events.community("sites=plant", 0, 1, 2));
-        var bySite = new NodeSelection(LabelSelector.ALL, "selvedge.io/site");
-        console.communities.put(
-                "sites", new Intent.CommunityIntent("sites", new TreeSet<>(), bySite));
-        console.declare(Map.of(), PolicyIntent.EMPTY);
-        console.report(0, 3, TunnelStage.LOST, 10);
-
-        var found = get("communities?q=edge3");
-
-        assertThat(texts(found, "communities", "name")).containsExactly("line");
-        assertThat(found.at("/communities/0/nodes/offline").asInt()).isOne();
-        assertThat(found.at("/communities/0/nodes/healthy").asInt()).isOne();
-        assertThat(names("nodes?community=line")).contains("edge1");
-        assertThat(names("nodes?community=none")).isEmpty();
-        assertThat(texts(get("communities"), "communities", "selection"))
-                .containsExactly("", "all edges, split by selvedge.io/site");
-    }
-
-    @Test
-    void listsPoliciesAndTheirPods() throws IOException {
-        assertThat(console.get(login.api() + "policies", login.cookie()).status()).isEqualTo(503);
-        var subject = PodSelector.inNamespace("shop", LabelSelector.of(Map.of("app", "db")));
-        var policy =
-                new NetworkPolicy(
-                        NetworkPolicy.Tier.NAMESPACE, "shop", "db", 0, subject, new TreeMap<>());
-        var pods = new TreeMap<String, PodIdentity>();
-        for (var id : List.of("shop/db", "shop/web", "other/db")) {
-            var parts = id.split("/", -1);
-            pods.put(
-                    id,
-                    new PodIdentity(
-                            parts[0],
-                            parts[1],
-                            "",
-                            new TreeMap<>(Map.of("app", parts[1])),
-                            List.of(),
-                            List.of()));
-        }
-        console.declare(
-                Map.of(),
-                new PolicyIntent(
-                        true,
-                        false,
-                        new TreeMap<>(Map.of(policy.id(), policy)),
-                        new TreeMap<>(),
-                        new TreeMap<>(Map.of("edge1", pods)),
-                        false));
-
-        assertThat(texts(get("policies?q=shop/"), "policies", "name")).containsExactly("db");
-        assertThat(get("policies?q=other").path("policies")).isEmpty();
-        assertThat(texts(get("policy-pods?name=shop/db"), "pods", "name"))
-                .containsExactly("shop/db");
-        assertThat(get("node?name=edge1").path("pods")).hasSize(3);
-    }
-
-    @Test
-    void searchesAndPagesNodes() throws IOException {
-        assertThat(texts(get("nodes?q=PLAN"), "nodes", "name")).containsExactly("edge1", "edge2");
-        var page = get("nodes?q=edge&offset=1&limit=1&site=");
-        assertThat(texts(page, "nodes", "name")).containsExactly("edge2");
-        assertThat(page.path("total").asInt()).isEqualTo(3);
-        assertThat(get("nodes?offset=99").path("nodes")).isEmpty();
-        assertThat(get("tunnels?site=shop").path("total").asInt()).isEqualTo(1);
-    }
-
-    @Test
-    void rejectsInvalidRequestsWithAMessage() throws IOException {
-        for (var view :
+  @Test
+  void listsProblemsWorstFirstWithRemedies() throws Exception {
+    console.findings =
+        Json.write(
+            Map.of(
+                "nodes",
                 List.of(
-                        "nodes?limit=501",
-                        "nodes?offset=-1",
-                        "nodes?state=green",
-                        "overview?colour=red",
-                        "overview?at=yesterday",
-                        "overview?at=" + minute(60),
-                        "node",
-                        "why-not?from=edge1",
-                        "why-not?from=default/web&to=edge1&at=" + minute(5),
-                        "resolve?name=a&at=" + minute(5),
-                        "timeline?buckets=0")) {
-            var response = console.get(login.api() + view, login.cookie());
-            assertThat(response.status()).as(view).isEqualTo(400);
-            assertThat(response.json().path("problem").asText()).isNotEmpty();
-        }
-        for (var view : List.of("node?name=edge9", "tunnel?a=edge1&b=edge3", "ping")) {
-            assertThat(console.get(login.api() + view, login.cookie()).status()).isEqualTo(404);
-        }
+                    NodeCheckResults.of(
+                        "edge1",
+                        1,
+                        List.of(),
+                        List.of(Problem.warning("dns: slow upstream", "check resolv.conf"))))));
+    console.health(2, HealthChange.Level.DEGRADED, "filter: rules missing; restart nft", 10);
+    console.lastSeen.put("edge3", AuditEventFactory.minute(18));
+    console.health(0, HealthChange.Level.DOWN, "ipsec: the daemon stopped", 10);
+
+    var overview = await(each -> !each.path("checkedAt").isNull());
+
+    assertThat(texts(overview, "problems", "title"))
+        .containsExactly(
+            "cloud1 is down", "edge2 is degraded", "Site shop is offline", "edge1 has a warning");
+    assertThat(texts(overview, "problems", "detail"))
+        .contains("filter: rules missing; restart nft", "dns: slow upstream");
+    assertThat(texts(overview, "problems", "remedy"))
+        .contains("Check resolv.conf")
+        .doesNotContain("");
+  }
+
+  @Test
+  void replaysSurvivingSiteAsOneOfflineSiteWithoutNodesThatAreDown() throws Exception {
+    for (int edge = 1; edge <= 2; edge++) {
+      console.health(
+          edge, HealthChange.Level.DOWN, LocalNodeHealth.ISOLATED_MESSAGE + ": no reply", 10);
+      console.health(edge, HealthChange.Level.HEALTHY, "recovered", 15);
+      for (var end : List.of(0, edge)) {
+        console.report(end, edge - end, TunnelStage.LOST, 10);
+        console.report(end, edge - end, TunnelStage.ESTABLISHED, 15);
+      }
     }
 
-    @Test
-    void viewersShareQueriesToNodes() throws Exception {
-        await(each -> !each.path("checkedAt").isNull());
-        for (int step = 0; step < 30; step++) {
-            console.report(1, 2, step % 2 == 0 ? TunnelStage.RELAYED : TunnelStage.ESTABLISHED, 19);
-            console.advance(Duration.ofSeconds(15));
-            get("overview");
-        }
-        for (int viewer = 0; viewer < 3; viewer++) {
-            login = console.login();
-            get("why-not?from=default/a%26b&to=edge2");
-            get("resolve?name=web&from=edge1");
-        }
+    var overview = get("overview?at=" + minute(12));
 
-        assertThat(console.nodeQueries)
-                .containsExactly(
-                        new DiagnosticsRequest.Checks(null),
-                        new DiagnosticsRequest.Explain("default/a&b", "edge2", null),
-                        new DiagnosticsRequest.Resolve("web", "A", "edge1"));
+    assertThat(texts(overview, "problems", "title")).containsExactly("Site plant is offline");
+    assertThat(overview.at("/problems/0/detail").asText()).contains("still reach their neighbors");
+    assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(2);
+    assertThat(get("tunnel?a=edge1&b=edge2&at=" + minute(12)).at("/tunnel/state").asText())
+        .isEqualTo("direct");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"expected-offline", "spare"})
+  void listsNoProblemForNodeThatIsExpectedToBeOffline(String label) throws Exception {
+    var expected = Map.of("selvedge.io/" + label, "true");
+    console.declare(Map.of("edge1", expected, "edge3", expected), PolicyIntent.EMPTY);
+    console.report(0, 3, TunnelStage.LOST, 10);
+
+    var overview = get("overview");
+
+    assertThat(overview.path("problems")).isEmpty();
+    assertThat(texts(overview, "sites", "expectedOffline")).containsExactly("0", "0", "1");
+    assertThat(texts(get("nodes?q=" + label + "%3Dtrue"), "nodes", "state"))
+        .containsExactly("healthy", "offline");
+  }
+
+  @Test
+  void showsTheFixThatTheAuditLogOmits() throws Exception {
+    console.health(3, HealthChange.Level.DOWN, "dropped by chain forward of table inet sho…", 10);
+    var problem =
+        Problem.error("dropped by chain forward of table inet shopfw", "run 'nft insert rule'");
+    var measured = new Measurements("1", null, null, null, null, List.of(), List.of(problem));
+    console.statistics.put(
+        "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(9), measured));
+    assertThat(get("overview").at("/problems/0/detail").asText())
+        .as("the statistics are older than the fault")
+        .endsWith("sho…");
+
+    console.statistics.put(
+        "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(19), measured));
+
+    var overview =
+        await(each -> each.at("/problems/0/remedy").asText().equals("Run 'nft insert rule'"));
+    assertThat(texts(overview, "problems", "detail")).containsExactly(problem.message());
+  }
+
+  @Test
+  void sortsAndSearchesNodesByTheirStatistics() throws IOException {
+    measure("edge1", "0.2.0", "203.0.113.10", NatBehavior.SYMMETRIC, 9);
+    measure("edge2", "0.1.0", "203.0.113.9", NatBehavior.NONE, 100);
+    measure("edge3", "0.2.0", "198.51.100.1", NatBehavior.PORT_CHANGING, 20);
+
+    for (var column : List.of("rtt", "loss", "data", "drops")) {
+      assertThat(names("nodes?sort=" + column))
+          .containsExactly("edge1", "edge3", "edge2", "cloud1");
+      assertThat(names("nodes?order=descending&sort=" + column))
+          .containsExactly("edge2", "edge3", "edge1", "cloud1");
+    }
+    assertThat(names("nodes?sort=address")).containsExactly("edge3", "edge2", "edge1", "cloud1");
+    assertThat(names("nodes?sort=nat&order=descending&limit=1")).containsExactly("edge1");
+    assertThat(names("nodes?q=0.2.0")).containsExactly("edge1", "edge3");
+    assertThat(names("nodes?q=port-changing")).containsExactly("edge3");
+    assertThat(names("nodes?q=113.9")).containsExactly("edge2");
+    assertThat(get("node?name=edge1&at=" + minute(5)).at("/node/statistics").isNull()).isTrue();
+  }
+
+  @Test
+  void listsCommunitiesWithTheStatesOfTheirMembers() throws Exception {
+    console.write(console.events.community("line", 0, 1, 3));
+    console.write(console.events.community("sites=plant", 0, 1, 2));
+    var bySite = new NodeSelection(LabelSelector.ALL, "selvedge.io/site");
+    console.communities.put("sites", new Intent.CommunityIntent("sites", new TreeSet<>(), bySite));
+    console.declare(Map.of(), PolicyIntent.EMPTY);
+    console.report(0, 3, TunnelStage.LOST, 10);
+
+    var found = get("communities?q=edge3");
+
+    assertThat(texts(found, "communities", "name")).containsExactly("line");
+    assertThat(found.at("/communities/0/nodes/offline").asInt()).isOne();
+    assertThat(found.at("/communities/0/nodes/healthy").asInt()).isOne();
+    assertThat(names("nodes?community=line")).contains("edge1");
+    assertThat(names("nodes?community=none")).isEmpty();
+    assertThat(texts(get("communities"), "communities", "selection"))
+        .containsExactly("", "all edges, split by selvedge.io/site");
+  }
+
+  @Test
+  void listsPoliciesAndTheirPods() throws IOException {
+    assertThat(console.get(login.api() + "policies", login.cookie()).status()).isEqualTo(503);
+    var subject = PodSelector.inNamespace("shop", LabelSelector.of(Map.of("app", "db")));
+    var policy =
+        new NetworkPolicy(NetworkPolicy.Tier.NAMESPACE, "shop", "db", 0, subject, new TreeMap<>());
+    var pods = new TreeMap<String, PodIdentity>();
+    for (var id : List.of("shop/db", "shop/web", "other/db")) {
+      var parts = id.split("/", -1);
+      pods.put(
+          id,
+          new PodIdentity(
+              parts[0],
+              parts[1],
+              "",
+              new TreeMap<>(Map.of("app", parts[1])),
+              List.of(),
+              List.of()));
+    }
+    console.declare(
+        Map.of(),
+        new PolicyIntent(
+            true,
+            false,
+            new TreeMap<>(Map.of(policy.id(), policy)),
+            new TreeMap<>(),
+            new TreeMap<>(Map.of("edge1", pods)),
+            false));
+
+    assertThat(texts(get("policies?q=shop/"), "policies", "name")).containsExactly("db");
+    assertThat(get("policies?q=other").path("policies")).isEmpty();
+    assertThat(texts(get("policy-pods?name=shop/db"), "pods", "name")).containsExactly("shop/db");
+    assertThat(get("node?name=edge1").path("pods")).hasSize(3);
+  }
+
+  @Test
+  void searchesAndPagesNodes() throws IOException {
+    assertThat(texts(get("nodes?q=PLAN"), "nodes", "name")).containsExactly("edge1", "edge2");
+    var page = get("nodes?q=edge&offset=1&limit=1&site=");
+    assertThat(texts(page, "nodes", "name")).containsExactly("edge2");
+    assertThat(page.path("total").asInt()).isEqualTo(3);
+    assertThat(get("nodes?offset=99").path("nodes")).isEmpty();
+    assertThat(get("tunnels?site=shop").path("total").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void rejectsInvalidRequestsWithAMessage() throws IOException {
+    for (var view :
+        List.of(
+            "nodes?limit=501",
+            "nodes?offset=-1",
+            "nodes?state=green",
+            "overview?colour=red",
+            "overview?at=yesterday",
+            "overview?at=" + minute(60),
+            "node",
+            "why-not?from=edge1",
+            "why-not?from=default/web&to=edge1&at=" + minute(5),
+            "resolve?name=a&at=" + minute(5),
+            "timeline?buckets=0")) {
+      var response = console.get(login.api() + view, login.cookie());
+      assertThat(response.status()).as(view).isEqualTo(400);
+      assertThat(response.json().path("problem").asText()).isNotEmpty();
+    }
+    for (var view : List.of("node?name=edge9", "tunnel?a=edge1&b=edge3", "ping")) {
+      assertThat(console.get(login.api() + view, login.cookie()).status()).isEqualTo(404);
+    }
+  }
+
+  @Test
+  void viewersShareQueriesToNodes() throws Exception {
+    await(each -> !each.path("checkedAt").isNull());
+    for (int step = 0; step < 30; step++) {
+      console.report(1, 2, step % 2 == 0 ? TunnelStage.RELAYED : TunnelStage.ESTABLISHED, 19);
+      console.advance(Duration.ofSeconds(15));
+      get("overview");
+    }
+    for (int viewer = 0; viewer < 3; viewer++) {
+      login = console.login();
+      get("why-not?from=default/a%26b&to=edge2");
+      get("resolve?name=web&from=edge1");
     }
 
-    @Test
-    void showsLastStateAndLiveFactsWhileTheDatabaseIsDown() throws Exception {
-        get("overview");
-        console.journal.close();
-        console.lastSeen.put("edge3", AuditEventFactory.minute(18));
+    assertThat(console.nodeQueries)
+        .containsExactly(
+            new DiagnosticsRequest.Checks(null),
+            new DiagnosticsRequest.Explain("default/a&b", "edge2", null),
+            new DiagnosticsRequest.Resolve("web", "A", "edge1"));
+  }
 
-        var overview = await(each -> each.at("/problems/0/kind").asText().equals("audit"));
+  @Test
+  void showsLastStateAndLiveFactsWhileTheDatabaseIsDown() throws Exception {
+    get("overview");
+    console.journal.close();
+    console.lastSeen.put("edge3", AuditEventFactory.minute(18));
 
-        assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(3);
-        assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(1);
-        assertThat(get("node?name=edge1").path("historyProblem").isTextual()).isTrue();
-        get("why-not?from=edge1&to=edge2");
-        assertThat(console.get(login.api() + "overview?at=" + minute(5), login.cookie()).status())
-                .isEqualTo(503);
+    var overview = await(each -> each.at("/problems/0/kind").asText().equals("audit"));
+
+    assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(3);
+    assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(1);
+    assertThat(get("node?name=edge1").path("historyProblem").isTextual()).isTrue();
+    get("why-not?from=edge1&to=edge2");
+    assertThat(console.get(login.api() + "overview?at=" + minute(5), login.cookie()).status())
+        .isEqualTo(503);
+  }
+
+  @Test
+  void statesThatReportsHaveExpired() throws Exception {
+    try (var connection = console.journal.reads().getConnection()) {
+      AuditEventFactory.expire(connection, 1, 2, 5);
     }
 
-    @Test
-    void statesThatReportsHaveExpired() throws Exception {
-        try (var connection = console.journal.reads().getConnection()) {
-            AuditEventFactory.expire(connection, 1, 2, 5);
-        }
+    assertThat(get("tunnel?a=edge1&b=edge2").path("historyProblem").asText())
+        .isEqualTo("reports up to 2026-11-22T10:05:00Z have expired");
+    assertThat(get("node?name=edge1").path("historyProblem").isNull()).isTrue();
+    get("overview?at=" + minute(5));
+    var early = console.get(login.api() + "overview?at=" + minute(4), login.cookie());
+    assertThat(early.status()).isEqualTo(404);
+    assertThat(early.body()).contains("is no longer known");
+  }
 
-        assertThat(get("tunnel?a=edge1&b=edge2").path("historyProblem").asText())
-                .isEqualTo("reports up to 2026-11-22T10:05:00Z have expired");
-        assertThat(get("node?name=edge1").path("historyProblem").isNull()).isTrue();
-        get("overview?at=" + minute(5));
-        var early = console.get(login.api() + "overview?at=" + minute(4), login.cookie());
-        assertThat(early.status()).isEqualTo(404);
-        assertThat(early.body()).contains("is no longer known");
+  @Test
+  void showsGrantedNodesIfTheDatabaseWasNeverRead() throws Exception {
+    console.journal.close();
+
+    assertThat(texts(get("nodes"), "nodes", "name")).containsExactly("granted");
+  }
+
+  @Test
+  void streamsAtMostOneChangePerSecondUntilTheSessionExpires() throws Exception {
+    long started = System.nanoTime();
+    try (var socket =
+        console.connect("GET " + login.api() + "events", "localhost", login.cookie())) {
+      var events =
+          new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
+              .lines()
+              .filter(line -> line.matches("event: (change|expired)"))
+              .iterator();
+      assertThat(events.next()).isEqualTo("event: change");
+
+      console.report(1, 2, TunnelStage.RELAYED, 19);
+
+      assertThat(events.next()).isEqualTo("event: change");
+      assertThat(Duration.ofNanos(System.nanoTime() - started))
+          .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
+      assertThat(get("overview").at("/tunnels/relayed").asInt()).isEqualTo(1);
+      console.advance(ConsoleSessions.SESSION_LIFETIME);
+      assertThat(events).toIterable().endsWith("event: expired");
     }
+  }
 
-    @Test
-    void showsGrantedNodesIfTheDatabaseWasNeverRead() throws Exception {
-        console.journal.close();
+  private void measure(String node, String version, String address, NatBehavior nat, long value) {
+    console.statistics.put(
+        node,
+        new NodeStatistics(
+            IpAddress.parse(address),
+            nat,
+            console.now.get(),
+            new Measurements(version, value, value, value, value, List.of(), List.of())));
+  }
 
-        assertThat(texts(get("nodes"), "nodes", "name")).containsExactly("granted");
+  private List<String> names(String view) throws IOException {
+    return texts(get(view), "nodes", "name");
+  }
+
+  private JsonNode get(String view) throws IOException {
+    var response = console.get(login.api() + view, login.cookie());
+    assertThat(response.status()).as(response.body()).isEqualTo(200);
+    return response.json();
+  }
+
+  /** Advances the clock until the overview meets a condition. */
+  private JsonNode await(Predicate<JsonNode> condition) throws Exception {
+    var overview = get("overview");
+    for (int attempt = 0; attempt < 50 && !condition.test(overview); attempt++) {
+      Thread.sleep(200);
+      console.advance(Duration.ofMillis(400));
+      overview = get("overview");
     }
+    assertThat(condition.test(overview)).as(overview.toString()).isTrue();
+    return overview;
+  }
 
-    @Test
-    void streamsAtMostOneChangePerSecondUntilTheSessionExpires() throws Exception {
-        long started = System.nanoTime();
-        try (var socket =
-                console.connect("GET " + login.api() + "events", "localhost", login.cookie())) {
-            var events =
-                    new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
-                            .lines()
-                            .filter(line -> line.matches("event: (change|expired)"))
-                            .iterator();
-            assertThat(events.next()).isEqualTo("event: change");
+  private static List<String> texts(JsonNode body, String list, String field) {
+    return body.path(list).valueStream().map(each -> each.path(field).asText()).toList();
+  }
 
-            console.report(1, 2, TunnelStage.RELAYED, 19);
-
-            assertThat(events.next()).isEqualTo("event: change");
-            assertThat(Duration.ofNanos(System.nanoTime() - started))
-                    .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
-            assertThat(get("overview").at("/tunnels/relayed").asInt()).isEqualTo(1);
-            console.advance(ConsoleSessions.SESSION_LIFETIME);
-            assertThat(events).toIterable().endsWith("event: expired");
-        }
-    }
-
-    private void measure(String node, String version, String address, NatBehavior nat, long value) {
-        console.statistics.put(
-                node,
-                new NodeStatistics(
-                        IpAddress.parse(address),
-                        nat,
-                        console.now.get(),
-                        new Measurements(
-                                version, value, value, value, value, List.of(), List.of())));
-    }
-
-    private List<String> names(String view) throws IOException {
-        return texts(get(view), "nodes", "name");
-    }
-
-    private JsonNode get(String view) throws IOException {
-        var response = console.get(login.api() + view, login.cookie());
-        assertThat(response.status()).as(response.body()).isEqualTo(200);
-        return response.json();
-    }
-
-    /** Advances the clock until the overview meets a condition. */
-    private JsonNode await(Predicate<JsonNode> condition) throws Exception {
-        var overview = get("overview");
-        for (int attempt = 0; attempt < 50 && !condition.test(overview); attempt++) {
-            Thread.sleep(200);
-            console.advance(Duration.ofMillis(400));
-            overview = get("overview");
-        }
-        assertThat(condition.test(overview)).as(overview.toString()).isTrue();
-        return overview;
-    }
-
-    private static List<String> texts(JsonNode body, String list, String field) {
-        return body.path(list).valueStream().map(each -> each.path(field).asText()).toList();
-    }
-
-    private static String minute(int minute) {
-        return AuditEventFactory.minute(minute).toString();
-    }
+  private static String minute(int minute) {
+    return AuditEventFactory.minute(minute).toString();
+  }
 }

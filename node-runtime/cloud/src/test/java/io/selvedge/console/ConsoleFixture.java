@@ -62,196 +62,189 @@ import org.jspecify.annotations.Nullable;
  * minute 1, and the clock starts at minute 20.
  */
 final class ConsoleFixture implements AutoCloseable {
-    static final JsonMapper JSON = new JsonMapper();
+  static final JsonMapper JSON = new JsonMapper();
 
-    final AtomicReference<Instant> now = new AtomicReference<>(AuditEventFactory.minute(20));
-    final Map<String, Instant> lastSeen = new ConcurrentHashMap<>();
-    final List<Problem> rejections = new CopyOnWriteArrayList<>();
-    final List<DiagnosticsRequest> nodeQueries = new CopyOnWriteArrayList<>();
-    final AuditEventFactory events = new AuditEventFactory();
-    final Journal journal;
-    final ConsoleServer server;
-    final Map<String, NodeStatistics> statistics = new ConcurrentHashMap<>();
+  final AtomicReference<Instant> now = new AtomicReference<>(AuditEventFactory.minute(20));
+  final Map<String, Instant> lastSeen = new ConcurrentHashMap<>();
+  final List<Problem> rejections = new CopyOnWriteArrayList<>();
+  final List<DiagnosticsRequest> nodeQueries = new CopyOnWriteArrayList<>();
+  final AuditEventFactory events = new AuditEventFactory();
+  final Journal journal;
+  final ConsoleServer server;
+  final Map<String, NodeStatistics> statistics = new ConcurrentHashMap<>();
 
-    final SortedMap<String, Intent.CommunityIntent> communities = new TreeMap<>();
-    volatile String findings = "{}";
-    volatile @Nullable Intent intent;
-    int port;
+  final SortedMap<String, Intent.CommunityIntent> communities = new TreeMap<>();
+  volatile String findings = "{}";
+  volatile @Nullable Intent intent;
+  int port;
 
-    record Response(int status, Map<String, String> headers, String body) {
-        String header(String name) {
-            return headers.getOrDefault(name, "");
-        }
-
-        JsonNode json() throws IOException {
-            return JSON.readTree(body);
-        }
+  record Response(int status, Map<String, String> headers, String body) {
+    String header(String name) {
+      return headers.getOrDefault(name, "");
     }
 
-    /** The path prefix of a session's API, and the header with its cookie. */
-    record Login(String api, String cookie) {}
-
-    ConsoleFixture(Path directory) throws JournalException, SQLException {
-        journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("cloud1"));
-        write(events.declared(0, "cloud1", "", Role.CONNECTOR, 0));
-        for (int edge = 1; edge <= 3; edge++) {
-            write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", Role.EDGE, 0));
-            health(edge, HealthChange.Level.HEALTHY, "no problem is known", 1);
-            report(0, edge, TunnelStage.ESTABLISHED, 1);
-            report(edge, 0, TunnelStage.ESTABLISHED, 1);
-        }
-        health(0, HealthChange.Level.HEALTHY, "no problem is known", 1);
-        report(1, 2, TunnelStage.ESTABLISHED, 1);
-        report(2, 1, TunnelStage.ESTABLISHED, 1);
-        Supplier<InMemoryAuthorityStatus> live =
-                () -> new InMemoryAuthorityStatus(lastSeen, rejections, null);
-        var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
-        var granted =
-                new FabricStatus.Node(
-                        "granted",
-                        "granted",
-                        Instant.EPOCH,
-                        List.of("edge"),
-                        "",
-                        "",
-                        "",
-                        List.of(),
-                        null,
-                        List.of(),
-                        null,
-                        null);
-        server =
-                new ConsoleServer(
-                        new ConsoleDataSources(
-                                "beijing",
-                                "cloud1",
-                                new JdbcAuditStatusReader(journal.reads()),
-                                live,
-                                api::get,
-                                this::diagnose,
-                                () -> List.of(granted),
-                                () -> intent,
-                                now::get),
-                        0);
+    JsonNode json() throws IOException {
+      return JSON.readTree(body);
     }
+  }
 
-    private ApiResponse diagnose(DiagnosticsRequest request) {
-        if (request instanceof DiagnosticsRequest.Clusters) {
-            return ApiResponse.ok(new RemoteClustersReply(List.of()));
-        }
-        if (request instanceof DiagnosticsRequest.Statistics) {
-            return ApiResponse.ok(new NodeStatistics.ByNode(Map.copyOf(statistics)));
-        }
-        if (request instanceof DiagnosticsRequest.RefreshStatistics) {
-            return ApiResponse.ok(true);
-        }
-        nodeQueries.add(request);
-        return request instanceof DiagnosticsRequest.Checks
-                ? ApiResponse.ok(Json.read(findings, FabricHealth.class))
-                : SampleAuditHistory.diagnosticsReply(request);
-    }
+  /** The path prefix of a session's API, and the header with its cookie. */
+  record Login(String api, String cookie) {}
 
-    void report(int reporter, int peer, TunnelStage stage, double minute) throws SQLException {
-        write(events.reported(reporter, peer, stage, minute));
+  ConsoleFixture(Path directory) throws JournalException, SQLException {
+    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("cloud1"));
+    write(events.declared(0, "cloud1", "", Role.CONNECTOR, 0));
+    for (int edge = 1; edge <= 3; edge++) {
+      write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", Role.EDGE, 0));
+      health(edge, HealthChange.Level.HEALTHY, "no problem is known", 1);
+      report(0, edge, TunnelStage.ESTABLISHED, 1);
+      report(edge, 0, TunnelStage.ESTABLISHED, 1);
     }
+    health(0, HealthChange.Level.HEALTHY, "no problem is known", 1);
+    report(1, 2, TunnelStage.ESTABLISHED, 1);
+    report(2, 1, TunnelStage.ESTABLISHED, 1);
+    Supplier<InMemoryAuthorityStatus> live =
+        () -> new InMemoryAuthorityStatus(lastSeen, rejections, null);
+    var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
+    var granted =
+        new FabricStatus.Node(
+            "granted",
+            "granted",
+            Instant.EPOCH,
+            List.of("edge"),
+            "",
+            "",
+            "",
+            List.of(),
+            null,
+            List.of(),
+            null,
+            null);
+    server =
+        new ConsoleServer(
+            new ConsoleDataSources(
+                "beijing",
+                "cloud1",
+                new JdbcAuditStatusReader(journal.reads()),
+                live,
+                api::get,
+                this::diagnose,
+                () -> List.of(granted),
+                () -> intent,
+                now::get),
+            0);
+  }
 
-    void health(int node, HealthChange.Level level, String cause, double minute)
-            throws SQLException {
-        write(
-                events.nodeReport(
-                        node, new Report.Health(null, new HealthChange(level, 0, cause)), minute));
+  private ApiResponse diagnose(DiagnosticsRequest request) {
+    if (request instanceof DiagnosticsRequest.Clusters) {
+      return ApiResponse.ok(new RemoteClustersReply(List.of()));
     }
+    if (request instanceof DiagnosticsRequest.Statistics) {
+      return ApiResponse.ok(new NodeStatistics.ByNode(Map.copyOf(statistics)));
+    }
+    if (request instanceof DiagnosticsRequest.RefreshStatistics) {
+      return ApiResponse.ok(true);
+    }
+    nodeQueries.add(request);
+    return request instanceof DiagnosticsRequest.Checks
+        ? ApiResponse.ok(Json.read(findings, FabricHealth.class))
+        : SampleAuditHistory.diagnosticsReply(request);
+  }
 
-    void write(AuditEvent event) throws SQLException {
-        try (var connection = journal.reads().getConnection()) {
-            new JdbcAuditRecorder(connection).record(List.of(event));
-        }
-    }
+  void report(int reporter, int peer, TunnelStage stage, double minute) throws SQLException {
+    write(events.reported(reporter, peer, stage, minute));
+  }
 
-    /** Sets an intent that has only node labels, policies and the {@link #communities}. */
-    void declare(Map<String, Map<String, String>> labels, PolicyIntent policies) {
-        intent =
-                new Intent(
-                        new Intent.FabricIntent(
-                                "beijing",
-                                new TreeSet<>(),
-                                new TreeSet<>(),
-                                new TreeMap<>(),
-                                new TreeSet<>(),
-                                null,
-                                CloudNetwork.NONE,
-                                ConnectorPorts.DEFAULT,
-                                FabricDns.DEFAULT,
-                                false),
-                        new TreeMap<>(),
-                        communities,
-                        new TreeMap<>(),
-                        ClusterSetIntent.NONE,
-                        policies,
-                        new TreeMap<>(labels),
-                        Duration.ZERO);
-    }
+  void health(int node, HealthChange.Level level, String cause, double minute) throws SQLException {
+    write(
+        events.nodeReport(
+            node, new Report.Health(null, new HealthChange(level, 0, cause)), minute));
+  }
 
-    void advance(Duration time) {
-        now.updateAndGet(before -> before.plus(time));
+  void write(AuditEvent event) throws SQLException {
+    try (var connection = journal.reads().getConnection()) {
+      new JdbcAuditRecorder(connection).record(List.of(event));
     }
+  }
 
-    /** Returns the path of a new one-time link. */
-    String link() throws IOException {
-        var link = JSON.readTree(server.newLink(false)).path("body");
-        port = link.path("port").asInt();
-        return link.path("path").asText();
-    }
+  /** Sets an intent that has only node labels, policies and the {@link #communities}. */
+  void declare(Map<String, Map<String, String>> labels, PolicyIntent policies) {
+    intent =
+        new Intent(
+            new Intent.FabricIntent(
+                "beijing",
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new TreeMap<>(),
+                new TreeSet<>(),
+                null,
+                CloudNetwork.NONE,
+                ConnectorPorts.DEFAULT,
+                FabricDns.DEFAULT,
+                false),
+            new TreeMap<>(),
+            communities,
+            new TreeMap<>(),
+            ClusterSetIntent.NONE,
+            policies,
+            new TreeMap<>(labels),
+            Duration.ZERO);
+  }
 
-    Login login() throws IOException {
-        return login(link());
-    }
+  void advance(Duration time) {
+    now.updateAndGet(before -> before.plus(time));
+  }
 
-    Login login(String link) throws IOException {
-        var response = get(link);
-        return new Login(
-                "/api/%s/".formatted(response.header("location").replace("/?session=", "")),
-                "Cookie: " + response.header("set-cookie").split(";", -1)[0]);
-    }
+  /** Returns the path of a new one-time link. */
+  String link() throws IOException {
+    var link = JSON.readTree(server.newLink(false)).path("body");
+    port = link.path("port").asInt();
+    return link.path("path").asText();
+  }
 
-    Response get(String target, String... headers) throws IOException {
-        return send("GET " + target, "127.0.0.1:" + port, headers);
-    }
+  Login login() throws IOException {
+    return login(link());
+  }
 
-    /** Sends a request exactly as it is given, which an HTTP client would not do. */
-    Response send(String request, String host, String... headers) throws IOException {
-        try (var socket = connect(request, host, headers)) {
-            var parts =
-                    new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
-            var lines = parts[0].lines().toList();
-            return new Response(
-                    Integer.parseInt(lines.getFirst().split(" ", -1)[1]),
-                    lines.stream()
-                            .skip(1)
-                            .map(line -> line.split(": ", 2))
-                            .collect(
-                                    Collectors.toMap(
-                                            pair -> pair[0].toLowerCase(Locale.ROOT),
-                                            pair -> pair[1])),
-                    parts[1]);
-        }
-    }
+  Login login(String link) throws IOException {
+    var response = get(link);
+    return new Login(
+        "/api/%s/".formatted(response.header("location").replace("/?session=", "")),
+        "Cookie: " + response.header("set-cookie").split(";", -1)[0]);
+  }
 
-    Socket connect(String request, String host, String... headers) throws IOException {
-        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(30_000);
-        var text = new StringBuilder(request + " HTTP/1.0\r\n");
-        Stream.concat(
-                        Stream.of(host.isEmpty() ? "Accept: */*" : "Host: " + host),
-                        Stream.of(headers))
-                .forEach(line -> text.append(line).append("\r\n"));
-        socket.getOutputStream().write((text + "\r\n").getBytes(UTF_8));
-        return socket;
-    }
+  Response get(String target, String... headers) throws IOException {
+    return send("GET " + target, "127.0.0.1:" + port, headers);
+  }
 
-    @Override
-    public void close() throws JournalException {
-        server.close();
-        journal.close();
+  /** Sends a request exactly as it is given, which an HTTP client would not do. */
+  Response send(String request, String host, String... headers) throws IOException {
+    try (var socket = connect(request, host, headers)) {
+      var parts = new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
+      var lines = parts[0].lines().toList();
+      return new Response(
+          Integer.parseInt(lines.getFirst().split(" ", -1)[1]),
+          lines.stream()
+              .skip(1)
+              .map(line -> line.split(": ", 2))
+              .collect(Collectors.toMap(pair -> pair[0].toLowerCase(Locale.ROOT), pair -> pair[1])),
+          parts[1]);
     }
+  }
+
+  Socket connect(String request, String host, String... headers) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setSoTimeout(30_000);
+    var text = new StringBuilder(request + " HTTP/1.0\r\n");
+    Stream.concat(Stream.of(host.isEmpty() ? "Accept: */*" : "Host: " + host), Stream.of(headers))
+        .forEach(line -> text.append(line).append("\r\n"));
+    socket.getOutputStream().write((text + "\r\n").getBytes(UTF_8));
+    return socket;
+  }
+
+  @Override
+  public void close() throws JournalException {
+    server.close();
+    journal.close();
+  }
 }

@@ -15,35 +15,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConsoleRelayTest {
-    @Test
-    void viewerGetsLinkAndSessionThroughTheSockets(@TempDir Path directory) throws Exception {
-        var sockets = directory.resolve("console");
-        try (var console = new ConsoleFixture(directory);
-                var links = ConsoleRelay.forward(0, sockets.resolve(ConsoleRelay.LINK_SOCKET));
-                var http = ConsoleRelay.forward(0, sockets.resolve(ConsoleRelay.HTTP_SOCKET));
-                var client = new Socket()) {
-            var sharing = Thread.startVirtualThread(() -> console.server.share(sockets));
-            try {
-                await().until(() -> Files.exists(sockets.resolve(ConsoleRelay.LINK_SOCKET)));
-                client.connect(links.getLocalAddress());
-                client.getOutputStream().write("GET /v1/status\n".getBytes(UTF_8));
-                var link = ConsoleFixture.JSON.readTree(client.getInputStream().readAllBytes());
-                assertThat(link.at("/body/path").asText())
-                        .as("the socket answers no other request")
-                        .startsWith("/login?token=");
+  @Test
+  void viewerGetsLinkAndSessionThroughTheSockets(@TempDir Path directory) throws Exception {
+    var sockets = directory.resolve("console");
+    try (var console = new ConsoleFixture(directory);
+        var links = ConsoleRelay.forward(0, sockets.resolve(ConsoleRelay.LINK_SOCKET));
+        var http = ConsoleRelay.forward(0, sockets.resolve(ConsoleRelay.HTTP_SOCKET));
+        var client = new Socket()) {
+      var sharing = Thread.startVirtualThread(() -> console.server.share(sockets));
+      try {
+        await().until(() -> Files.exists(sockets.resolve(ConsoleRelay.LINK_SOCKET)));
+        client.connect(links.getLocalAddress());
+        client.getOutputStream().write("GET /v1/status\n".getBytes(UTF_8));
+        var link = ConsoleFixture.JSON.readTree(client.getInputStream().readAllBytes());
+        assertThat(link.at("/body/path").asText())
+            .as("the socket answers no other request")
+            .startsWith("/login?token=");
 
-                console.port = ((InetSocketAddress) http.getLocalAddress()).getPort();
-                var login = console.login(link.at("/body/path").asText());
+        console.port = ((InetSocketAddress) http.getLocalAddress()).getPort();
+        var login = console.login(link.at("/body/path").asText());
 
-                assertThat(console.get(login.api() + "nodes", login.cookie()).body())
-                        .contains("edge1");
-                assertThat(console.get(login.api() + "nodes").status()).isEqualTo(401);
-                assertThat(console.get("/v1/console").status()).isEqualTo(404);
-                assertThat(Files.getPosixFilePermissions(sockets))
-                        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-            } finally {
-                sharing.interrupt();
-            }
-        }
+        assertThat(console.get(login.api() + "nodes", login.cookie()).body()).contains("edge1");
+        assertThat(console.get(login.api() + "nodes").status()).isEqualTo(401);
+        assertThat(console.get("/v1/console").status()).isEqualTo(404);
+        assertThat(Files.getPosixFilePermissions(sockets))
+            .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+      } finally {
+        sharing.interrupt();
+      }
     }
+  }
 }

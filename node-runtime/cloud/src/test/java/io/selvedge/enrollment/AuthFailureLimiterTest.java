@@ -11,21 +11,21 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class AuthFailureLimiterTest {
-    private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
-    private static final InetAddress FROM = InetAddress.getLoopbackAddress();
+  private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
+  private static final InetAddress FROM = InetAddress.getLoopbackAddress();
 
-    private final AuthFailureLimiter limiter = new AuthFailureLimiter();
+  private final AuthFailureLimiter limiter = new AuthFailureLimiter();
 
-    @Test
-    void resetsLimitWhenClockIsSetBack() {
-        for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
-            limiter.recordFailure(FROM, NOON);
-        }
-        assertThat(limiter.isBlocked(FROM, NOON.plusSeconds(59))).isTrue();
-
-        var before = NOON.minus(Duration.ofHours(7));
-        assertThat(limiter.isBlocked(FROM, before)).isFalse();
-        limiter.recordFailure(FROM, before);
-        assertThat(limiter.isBlocked(FROM, before)).as("the failure count has restarted").isFalse();
+  @Test
+  void resetsLimitWhenClockIsSetBack() {
+    for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
+      limiter.recordFailure(FROM, NOON);
     }
+    assertThat(limiter.isBlocked(FROM, NOON.plusSeconds(59))).isTrue();
+
+    var before = NOON.minus(Duration.ofHours(7));
+    assertThat(limiter.isBlocked(FROM, before)).isFalse();
+    limiter.recordFailure(FROM, before);
+    assertThat(limiter.isBlocked(FROM, before)).as("the failure count has restarted").isFalse();
+  }
 }

@@ -14,30 +14,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PendingInvitationCacheTest {
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-    @Test
-    void followsInvitationsUntilTheyExpireOrAreUsed(@TempDir Path temp) throws IOException {
-        var store = new InvitationStore(temp.resolve("invitations"));
-        var cache = new PendingInvitationCache(store);
-        assertThat(cache.isAnyPending(NOW)).isFalse();
+  @Test
+  void followsInvitationsUntilTheyExpireOrAreUsed(@TempDir Path temp) throws IOException {
+    var store = new InvitationStore(temp.resolve("invitations"));
+    var cache = new PendingInvitationCache(store);
+    assertThat(cache.isAnyPending(NOW)).isFalse();
 
-        var invitation = InvitationState.of("edge1", Bytes.of(new byte[16]), NOW.plusSeconds(60));
-        put(store, invitation, NOW);
-        assertThat(cache.isAnyPending(NOW)).isTrue();
-        put(store, invitation.joined(), NOW);
-        assertThat(cache.isAnyPending(NOW.plusSeconds(2)))
-                .as("a change with the same timestamp")
-                .isFalse();
+    var invitation = InvitationState.of("edge1", Bytes.of(new byte[16]), NOW.plusSeconds(60));
+    put(store, invitation, NOW);
+    assertThat(cache.isAnyPending(NOW)).isTrue();
+    put(store, invitation.joined(), NOW);
+    assertThat(cache.isAnyPending(NOW.plusSeconds(2)))
+        .as("a change with the same timestamp")
+        .isFalse();
 
-        put(store, invitation, NOW.plusSeconds(3));
-        assertThat(cache.isAnyPending(NOW.plusSeconds(5))).isTrue();
-        assertThat(cache.isAnyPending(NOW.plusSeconds(60))).isFalse();
-    }
+    put(store, invitation, NOW.plusSeconds(3));
+    assertThat(cache.isAnyPending(NOW.plusSeconds(5))).isTrue();
+    assertThat(cache.isAnyPending(NOW.plusSeconds(60))).isFalse();
+  }
 
-    private static void put(InvitationStore store, InvitationState invitation, Instant at)
-            throws IOException {
-        store.put(invitation);
-        Files.setLastModifiedTime(store.directory(), FileTime.from(at));
-    }
+  private static void put(InvitationStore store, InvitationState invitation, Instant at)
+      throws IOException {
+    store.put(invitation);
+    Files.setLastModifiedTime(store.directory(), FileTime.from(at));
+  }
 }

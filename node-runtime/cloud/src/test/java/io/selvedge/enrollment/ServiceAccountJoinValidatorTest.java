@@ -22,30 +22,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ServiceAccountJoinValidatorTest {
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @Test
-    void rejectsTokenWithMatchingNodeNameButOtherUid() throws IOException {
-        Files.writeString(directory.resolve("all.yaml"), SampleManifests.fabricOf(1));
-        var intent = ((IntentResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
-        var admission =
-                new ServiceAccountJoinValidator(
-                        uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
-                        _ -> "present",
-                        () -> intent);
-        assertThat(admission.verify(request("present")).node()).isEqualTo("node1");
-        assertThatThrownBy(() -> admission.verify(request("previous")))
-                .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("a recreated Node needs a new token");
-    }
+  @Test
+  void rejectsTokenWithMatchingNodeNameButOtherUid() throws IOException {
+    Files.writeString(directory.resolve("all.yaml"), SampleManifests.fabricOf(1));
+    var intent = ((IntentResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
+    var admission =
+        new ServiceAccountJoinValidator(
+            uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
+            _ -> "present",
+            () -> intent);
+    assertThat(admission.verify(request("present")).node()).isEqualTo("node1");
+    assertThatThrownBy(() -> admission.verify(request("previous")))
+        .isInstanceOf(JoinRejectedException.class)
+        .hasMessageContaining("a recreated Node needs a new token");
+  }
 
-    private static JoinRequest request(String token) {
-        var key = RecordKeyPair.generate(new SecureRandom()).recordKey();
-        return new JoinRequest(
-                "node1",
-                Bytes.of(token.getBytes(StandardCharsets.UTF_8)),
-                key,
-                Bytes.EMPTY,
-                Bytes.EMPTY);
-    }
+  private static JoinRequest request(String token) {
+    var key = RecordKeyPair.generate(new SecureRandom()).recordKey();
+    return new JoinRequest(
+        "node1", Bytes.of(token.getBytes(StandardCharsets.UTF_8)), key, Bytes.EMPTY, Bytes.EMPTY);
+  }
 }

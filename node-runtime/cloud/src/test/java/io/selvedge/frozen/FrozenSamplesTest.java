@@ -37,131 +37,120 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads the files and messages that version 0.1.0 wrote. */
 class FrozenSamplesTest {
-    private static final ActorSystem SYSTEM = FrozenFiles.actorSystem();
+  private static final ActorSystem SYSTEM = FrozenFiles.actorSystem();
 
-    @TempDir private Path samples;
+  @TempDir private Path samples;
 
-    @BeforeEach
-    void copySamples() throws IOException {
-        FrozenFiles.copySamples(samples);
+  @BeforeEach
+  void copySamples() throws IOException {
+    FrozenFiles.copySamples(samples);
+  }
+
+  @AfterAll
+  static void stop() {
+    SYSTEM.terminate();
+  }
+
+  @Test
+  void readsRecordStore() throws IOException {
+    var data = samples.resolve("data");
+    var expected = RecordBundleFile.read(samples.resolve("records"));
+    DataFormatVersionCheck.requireSupported(data);
+
+    try (var store =
+        FileRecordStore.open(data.resolve("records"), new Random(1), new RecordVerifier())) {
+      var loaded = store.load();
+      assertThat(loaded.report().damaged()).isFalse();
+      assertThat(loaded.records()).isNotEmpty().containsExactlyInAnyOrderElementsOf(expected);
+    }
+    assertThat(ReservedVersionFile.open(data.resolve("sequence")).reserved())
+        .isEqualTo(new RecordVersion(2, 4096));
+  }
+
+  @Test
+  void readsOutbox() throws IOException {
+    try (var disk = DirectoryFileStorage.at(samples.resolve("data/outbox"))) {
+      var contents = OutboxFile.open(disk).contents();
+
+      assertThat(contents.damaged()).isFalse();
+      assertThat(contents.lines())
+          .hasSize(4)
+          .startsWith(new OutboxLine.Header(3, 5, new HybridTimestamp(7, 1)))
+          .endsWith(new OutboxLine.Acknowledged(3, 6));
+    }
+  }
+
+  @Test
+  void readsLastGoodManifests() {
+    var stored = new EffectiveIntentBuilder(samples.resolve("last-good-manifests"), _ -> List.of());
+
+    assertThat(stored.hasDamagedFile()).isFalse();
+    assertThat(stored.accepted()).hasSize(11);
+  }
+
+  /** The backup has a row for every type of event and snapshot, as it is stored in the journal. */
+  @Test
+  void readsBackupWithEventsAndSnapshots() throws IOException {
+    var contents = new ArrayList<SerializedPayload>();
+    try (var in = Files.newInputStream(samples.resolve("backup.jsonl"))) {
+      var backup = new BackupReader("sample", in);
+      var key = Objects.requireNonNull(backup.header().key());
+      assertThat(key.decrypt("sample".toCharArray(), Bytes.EMPTY)).contains(Bytes.ofHex("0102"));
+      for (var row = backup.next(); row != null; row = backup.next()) {
+        contents.add(
+            switch (row) {
+              case BackupRow.Event event -> event.content();
+              case BackupRow.Snapshot snapshot -> snapshot.content();
+            });
+      }
     }
 
-    @AfterAll
-    static void stop() {
-        SYSTEM.terminate();
+    assertThat(contents).isNotEmpty();
+    var json = new ObjectMapper();
+    for (var content : contents) {
+      var rewritten = SerializationExtension.get(SYSTEM).serialize(deserialize(content)).get();
+      assertContains(
+          content.manifest(), json.readTree(rewritten), json.readTree(content.bytes().toArray()));
     }
+  }
 
-    @Test
-    void readsRecordStore() throws IOException {
-        var data = samples.resolve("data");
-        var expected = RecordBundleFile.read(samples.resolve("records"));
-        DataFormatVersionCheck.requireSupported(data);
+  @Test
+  void readsAkkaMessages() throws IOException {
+    var lines = Files.readAllLines(samples.resolve("akka-messages"));
 
-        try (var store =
-                FileRecordStore.open(
-                        data.resolve("records"), new Random(1), new RecordVerifier())) {
-            var loaded = store.load();
-            assertThat(loaded.report().damaged()).isFalse();
-            assertThat(loaded.records()).isNotEmpty().containsExactlyInAnyOrderElementsOf(expected);
-        }
-        assertThat(ReservedVersionFile.open(data.resolve("sequence")).reserved())
-                .isEqualTo(new RecordVersion(2, 4096));
+    assertThat(lines).isNotEmpty();
+    for (var line : lines) {
+      var words = List.of(line.split(" ", -1));
+      var message =
+          new SerializedPayload(
+              Integer.parseInt(words.get(0)), words.get(1), Bytes.ofHex(words.get(2)));
+      assertThat(deserialize(message)).isNotNull();
     }
+  }
 
-    @Test
-    void readsOutbox() throws IOException {
-        try (var disk = DirectoryFileStorage.at(samples.resolve("data/outbox"))) {
-            var contents = OutboxFile.open(disk).contents();
+  private static Object deserialize(SerializedPayload content) {
+    return SerializationExtension.get(SYSTEM)
+        .deserialize(content.bytes().toArray(), content.serializer(), content.manifest())
+        .get();
+  }
 
-            assertThat(contents.damaged()).isFalse();
-            assertThat(contents.lines())
-                    .hasSize(4)
-                    .startsWith(new OutboxLine.Header(3, 5, new HybridTimestamp(7, 1)))
-                    .endsWith(new OutboxLine.Acknowledged(3, 6));
-        }
+  /** Asserts that no value was lost or changed. Later versions may add fields. */
+  private static void assertContains(String path, JsonNode actual, JsonNode sample) {
+    if (sample.has("bytes")) { // The other fields of a signed record are only a description.
+      assertThat(actual.path("bytes")).as(path).isEqualTo(sample.path("bytes"));
+    } else if (sample.isObject()) {
+      sample
+          .properties()
+          .forEach(field ->
+              assertContains(
+                  path + "." + field.getKey(), actual.path(field.getKey()), field.getValue()));
+    } else if (sample.isArray()) {
+      assertThat(actual.size()).as(path).isEqualTo(sample.size());
+      for (int i = 0; i < sample.size(); i++) {
+        assertContains(path, actual.path(i), sample.path(i));
+      }
+    } else {
+      assertThat(actual).as(path).isEqualTo(sample);
     }
-
-    @Test
-    void readsLastGoodManifests() {
-        var stored =
-                new EffectiveIntentBuilder(samples.resolve("last-good-manifests"), _ -> List.of());
-
-        assertThat(stored.hasDamagedFile()).isFalse();
-        assertThat(stored.accepted()).hasSize(11);
-    }
-
-    /**
-     * The backup has a row for every type of event and snapshot, as it is stored in the journal.
-     */
-    @Test
-    void readsBackupWithEventsAndSnapshots() throws IOException {
-        var contents = new ArrayList<SerializedPayload>();
-        try (var in = Files.newInputStream(samples.resolve("backup.jsonl"))) {
-            var backup = new BackupReader("sample", in);
-            var key = Objects.requireNonNull(backup.header().key());
-            assertThat(key.decrypt("sample".toCharArray(), Bytes.EMPTY))
-                    .contains(Bytes.ofHex("0102"));
-            for (var row = backup.next(); row != null; row = backup.next()) {
-                contents.add(
-                        switch (row) {
-                            case BackupRow.Event event -> event.content();
-                            case BackupRow.Snapshot snapshot -> snapshot.content();
-                        });
-            }
-        }
-
-        assertThat(contents).isNotEmpty();
-        var json = new ObjectMapper();
-        for (var content : contents) {
-            var rewritten =
-                    SerializationExtension.get(SYSTEM).serialize(deserialize(content)).get();
-            assertContains(
-                    content.manifest(),
-                    json.readTree(rewritten),
-                    json.readTree(content.bytes().toArray()));
-        }
-    }
-
-    @Test
-    void readsAkkaMessages() throws IOException {
-        var lines = Files.readAllLines(samples.resolve("akka-messages"));
-
-        assertThat(lines).isNotEmpty();
-        for (var line : lines) {
-            var words = List.of(line.split(" ", -1));
-            var message =
-                    new SerializedPayload(
-                            Integer.parseInt(words.get(0)),
-                            words.get(1),
-                            Bytes.ofHex(words.get(2)));
-            assertThat(deserialize(message)).isNotNull();
-        }
-    }
-
-    private static Object deserialize(SerializedPayload content) {
-        return SerializationExtension.get(SYSTEM)
-                .deserialize(content.bytes().toArray(), content.serializer(), content.manifest())
-                .get();
-    }
-
-    /** Asserts that no value was lost or changed. Later versions may add fields. */
-    private static void assertContains(String path, JsonNode actual, JsonNode sample) {
-        if (sample.has("bytes")) { // The other fields of a signed record are only a description.
-            assertThat(actual.path("bytes")).as(path).isEqualTo(sample.path("bytes"));
-        } else if (sample.isObject()) {
-            sample.properties()
-                    .forEach(field ->
-                            assertContains(
-                                    path + "." + field.getKey(),
-                                    actual.path(field.getKey()),
-                                    field.getValue()));
-        } else if (sample.isArray()) {
-            assertThat(actual.size()).as(path).isEqualTo(sample.size());
-            for (int i = 0; i < sample.size(); i++) {
-                assertContains(path, actual.path(i), sample.path(i));
-            }
-        } else {
-            assertThat(actual).as(path).isEqualTo(sample);
-        }
-    }
+  }
 }

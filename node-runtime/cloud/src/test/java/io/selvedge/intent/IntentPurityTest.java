@@ -14,35 +14,35 @@ import java.util.Random;
 
 /** Checks that the assembly of intent is a pure function. The subpackages perform all I/O. */
 @AnalyzeClasses(
-        packages = "io.selvedge.intent",
-        importOptions = ImportOption.DoNotIncludeTests.class)
+    packages = "io.selvedge.intent",
+    importOptions = ImportOption.DoNotIncludeTests.class)
 class IntentPurityTest {
-    @ArchTest
-    static final ArchRule USES_NO_AKKA_AND_NO_IO =
-            noClasses()
-                    .that()
-                    .resideInAPackage("io.selvedge.intent")
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(
-                            "akka..",
-                            "scala..",
-                            "io.fabric8..",
-                            "java.io..",
-                            "java.net..",
-                            "java.nio.file..",
-                            "java.util.concurrent..");
+  @ArchTest
+  static final ArchRule USES_NO_AKKA_AND_NO_IO =
+      noClasses()
+          .that()
+          .resideInAPackage("io.selvedge.intent")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "akka..",
+              "scala..",
+              "io.fabric8..",
+              "java.io..",
+              "java.net..",
+              "java.nio.file..",
+              "java.util.concurrent..");
 
-    @ArchTest
-    static final ArchRule USES_NO_CLOCK_AND_NO_RANDOMNESS =
-            noClasses()
-                    .that()
-                    .resideInAPackage("io.selvedge.intent")
-                    .should()
-                    .dependOnClassesThat()
-                    .belongToAnyOf(Clock.class, Random.class)
-                    .orShould()
-                    .callMethod(Instant.class, "now")
-                    .orShould()
-                    .callMethod(System.class, "currentTimeMillis");
+  @ArchTest
+  static final ArchRule USES_NO_CLOCK_AND_NO_RANDOMNESS =
+      noClasses()
+          .that()
+          .resideInAPackage("io.selvedge.intent")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(Clock.class, Random.class)
+          .orShould()
+          .callMethod(Instant.class, "now")
+          .orShould()
+          .callMethod(System.class, "currentTimeMillis");
 }

@@ -19,116 +19,111 @@ import java.util.Objects;
  * new content, even after a crash.
  */
 public final class AtomicFile {
-    private AtomicFile() {}
+  private AtomicFile() {}
 
-    /**
-     * Atomically writes UTF-8 text to a file, creating missing parent directories. The text is
-     * first written to the hidden file {@code .NAME.tmp}, which is then renamed.
-     */
-    public static void write(Path file, String text) throws IOException {
-        write(file, text.getBytes(StandardCharsets.UTF_8));
-    }
+  /**
+   * Atomically writes UTF-8 text to a file, creating missing parent directories. The text is first
+   * written to the hidden file {@code .NAME.tmp}, which is then renamed.
+   */
+  public static void write(Path file, String text) throws IOException {
+    write(file, text.getBytes(StandardCharsets.UTF_8));
+  }
 
-    /** Atomically writes bytes to a file, creating missing parent directories. */
-    public static void write(Path file, byte[] content) throws IOException {
-        write(file, content, AtomicFile::create);
-    }
+  /** Atomically writes bytes to a file, creating missing parent directories. */
+  public static void write(Path file, byte[] content) throws IOException {
+    write(file, content, AtomicFile::create);
+  }
 
-    /**
-     * Atomically writes UTF-8 text to a file that only its owner can read, even while it is being
-     * written.
-     */
-    public static void writeSecret(Path file, String text) throws IOException {
-        writeSecret(file, text.getBytes(StandardCharsets.UTF_8));
-    }
+  /**
+   * Atomically writes UTF-8 text to a file that only its owner can read, even while it is being
+   * written.
+   */
+  public static void writeSecret(Path file, String text) throws IOException {
+    writeSecret(file, text.getBytes(StandardCharsets.UTF_8));
+  }
 
-    /**
-     * Atomically writes bytes to a file that only its owner can read, even while it is being
-     * written.
-     */
-    public static void writeSecret(Path file, byte[] content) throws IOException {
-        write(file, content, SecretFile::create);
-    }
+  /**
+   * Atomically writes bytes to a file that only its owner can read, even while it is being written.
+   */
+  public static void writeSecret(Path file, byte[] content) throws IOException {
+    write(file, content, SecretFile::create);
+  }
 
-    private interface ChannelFactory {
-        FileChannel open(Path file) throws IOException;
-    }
+  private interface ChannelFactory {
+    FileChannel open(Path file) throws IOException;
+  }
 
-    private static void write(Path file, byte[] content, ChannelFactory channelFactory)
-            throws IOException {
-        var directory = directory(file);
-        Files.createDirectories(directory);
-        writeAndSync(tempFile(file), content, channelFactory);
-        rename(tempFile(file), file);
-        sync(directory);
-    }
+  private static void write(Path file, byte[] content, ChannelFactory channelFactory)
+      throws IOException {
+    var directory = directory(file);
+    Files.createDirectories(directory);
+    writeAndSync(tempFile(file), content, channelFactory);
+    rename(tempFile(file), file);
+    sync(directory);
+  }
 
-    /**
-     * Writes a group of related files into one directory. All files are fully written and synced
-     * before the first is renamed into place, which keeps the window with mixed old and new files
-     * short.
-     */
-    public static void writeAll(Path directory, Map<String, byte[]> files) throws IOException {
-        Files.createDirectories(directory);
-        for (var file : files.entrySet()) {
-            writeAndSync(
-                    tempFile(directory.resolve(file.getKey())),
-                    file.getValue(),
-                    AtomicFile::create);
-        }
-        for (var name : files.keySet()) {
-            rename(tempFile(directory.resolve(name)), directory.resolve(name));
-        }
-        sync(directory);
+  /**
+   * Writes a group of related files into one directory. All files are fully written and synced
+   * before the first is renamed into place, which keeps the window with mixed old and new files
+   * short.
+   */
+  public static void writeAll(Path directory, Map<String, byte[]> files) throws IOException {
+    Files.createDirectories(directory);
+    for (var file : files.entrySet()) {
+      writeAndSync(tempFile(directory.resolve(file.getKey())), file.getValue(), AtomicFile::create);
     }
+    for (var name : files.keySet()) {
+      rename(tempFile(directory.resolve(name)), directory.resolve(name));
+    }
+    sync(directory);
+  }
 
-    private static Path tempFile(Path file) {
-        return file.resolveSibling("." + file.getFileName() + ".tmp");
-    }
+  private static Path tempFile(Path file) {
+    return file.resolveSibling("." + file.getFileName() + ".tmp");
+  }
 
-    private static void writeAndSync(Path file, byte[] content, ChannelFactory channelFactory)
-            throws IOException {
-        try (var channel = channelFactory.open(file)) {
-            var bytes = ByteBuffer.wrap(content);
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
+  private static void writeAndSync(Path file, byte[] content, ChannelFactory channelFactory)
+      throws IOException {
+    try (var channel = channelFactory.open(file)) {
+      var bytes = ByteBuffer.wrap(content);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      channel.force(true);
     }
+  }
 
-    private static FileChannel create(Path file) throws IOException {
-        Files.deleteIfExists(file);
-        return FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    }
+  private static FileChannel create(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    return FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+  }
 
-    /**
-     * Deletes a file and syncs its directory, so that the deletion survives a crash. Does nothing
-     * if the file does not exist.
-     */
-    public static void delete(Path file) throws IOException {
-        if (Files.deleteIfExists(file)) {
-            sync(directory(file));
-        }
+  /**
+   * Deletes a file and syncs its directory, so that the deletion survives a crash. Does nothing if
+   * the file does not exist.
+   */
+  public static void delete(Path file) throws IOException {
+    if (Files.deleteIfExists(file)) {
+      sync(directory(file));
     }
+  }
 
-    private static Path directory(Path file) {
-        return Objects.requireNonNull(
-                file.toAbsolutePath().getParent(), "the file has no parent directory");
-    }
+  private static Path directory(Path file) {
+    return Objects.requireNonNull(
+        file.toAbsolutePath().getParent(), "the file has no parent directory");
+  }
 
-    /**
-     * Atomically renames a file, replacing the target. The caller must sync the directory
-     * afterwards.
-     */
-    static void rename(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    }
+  /**
+   * Atomically renames a file, replacing the target. The caller must sync the directory afterwards.
+   */
+  static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  }
 
-    /** Flushes a file, or the entries of a directory, to disk with fsync. */
-    static void sync(Path path) throws IOException {
-        try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+  /** Flushes a file, or the entries of a directory, to disk with fsync. */
+  static void sync(Path path) throws IOException {
+    try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
+      channel.force(true);
     }
+  }
 }

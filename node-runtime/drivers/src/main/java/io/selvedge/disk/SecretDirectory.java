@@ -17,76 +17,75 @@ import java.util.Objects;
  * next attempt resumes with the same staging directory.
  */
 public record SecretDirectory(Path target) {
-    /**
-     * Creates the staging directory, or reuses the staging directory of an interrupted attempt.
-     *
-     * @throws IOException if the target already exists
-     */
-    public static SecretDirectory begin(Path target) throws IOException {
-        requireAbsent(target);
-        var directory = new SecretDirectory(target);
-        Files.createDirectories(directory.parent());
-        if (!Files.isDirectory(directory.stagingDir(), LinkOption.NOFOLLOW_LINKS)) {
-            Files.createDirectory(
-                    directory.stagingDir(),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
-        }
-        SecretFile.requirePrivate(directory.stagingDir());
-        return directory;
+  /**
+   * Creates the staging directory, or reuses the staging directory of an interrupted attempt.
+   *
+   * @throws IOException if the target already exists
+   */
+  public static SecretDirectory begin(Path target) throws IOException {
+    requireAbsent(target);
+    var directory = new SecretDirectory(target);
+    Files.createDirectories(directory.parent());
+    if (!Files.isDirectory(directory.stagingDir(), LinkOption.NOFOLLOW_LINKS)) {
+      Files.createDirectory(
+          directory.stagingDir(),
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
+    SecretFile.requirePrivate(directory.stagingDir());
+    return directory;
+  }
 
-    /** Throws if the directory cannot be created because the path exists. */
-    public static void requireAbsent(Path target) throws IOException {
-        if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IOException(
-                    "%s already exists and will not be overwritten; specify a new directory"
-                            .formatted(target));
-        }
+  /** Throws if the directory cannot be created because the path exists. */
+  public static void requireAbsent(Path target) throws IOException {
+    if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+      throw new IOException(
+          "%s already exists and will not be overwritten; specify a new directory"
+              .formatted(target));
     }
+  }
 
-    public boolean isStarted() {
-        return Files.exists(stagingDir(), LinkOption.NOFOLLOW_LINKS);
-    }
+  public boolean isStarted() {
+    return Files.exists(stagingDir(), LinkOption.NOFOLLOW_LINKS);
+  }
 
-    /**
-     * Returns the hidden staging directory that contains the files until {@link #finish} is called.
-     */
-    public Path stagingDir() {
-        return parent().resolve("." + target.getFileName() + ".half");
-    }
+  /**
+   * Returns the hidden staging directory that contains the files until {@link #finish} is called.
+   */
+  public Path stagingDir() {
+    return parent().resolve("." + target.getFileName() + ".half");
+  }
 
-    public void put(String name, String secret) throws IOException {
-        AtomicFile.writeSecret(stagingDir().resolve(name), secret);
-    }
+  public void put(String name, String secret) throws IOException {
+    AtomicFile.writeSecret(stagingDir().resolve(name), secret);
+  }
 
-    public void remove(String name) throws IOException {
-        AtomicFile.delete(stagingDir().resolve(name));
-    }
+  public void remove(String name) throws IOException {
+    AtomicFile.delete(stagingDir().resolve(name));
+  }
 
-    /**
-     * Returns the text of a staged file, which may have been written before a crash, or {@code
-     * fallback} if the file does not exist.
-     */
-    public String text(String name, String fallback) throws IOException {
-        var file = stagingDir().resolve(name);
-        return Files.exists(file) ? SecretFile.text(file, SecretFile.MAX_KEY_BYTES) : fallback;
-    }
+  /**
+   * Returns the text of a staged file, which may have been written before a crash, or {@code
+   * fallback} if the file does not exist.
+   */
+  public String text(String name, String fallback) throws IOException {
+    var file = stagingDir().resolve(name);
+    return Files.exists(file) ? SecretFile.text(file, SecretFile.MAX_KEY_BYTES) : fallback;
+  }
 
-    /** Flushes all staged files to disk and then renames the staging directory to the target. */
-    public void finish() throws IOException {
-        try (var files = Files.list(stagingDir())) {
-            for (var file : files.toList()) {
-                AtomicFile.sync(file);
-            }
-        }
-        AtomicFile.sync(stagingDir());
-        Files.move(stagingDir(), target, StandardCopyOption.ATOMIC_MOVE);
-        AtomicFile.sync(parent());
+  /** Flushes all staged files to disk and then renames the staging directory to the target. */
+  public void finish() throws IOException {
+    try (var files = Files.list(stagingDir())) {
+      for (var file : files.toList()) {
+        AtomicFile.sync(file);
+      }
     }
+    AtomicFile.sync(stagingDir());
+    Files.move(stagingDir(), target, StandardCopyOption.ATOMIC_MOVE);
+    AtomicFile.sync(parent());
+  }
 
-    private Path parent() {
-        return Objects.requireNonNull(
-                target.toAbsolutePath().getParent(), "the target directory has no parent");
-    }
+  private Path parent() {
+    return Objects.requireNonNull(
+        target.toAbsolutePath().getParent(), "the target directory has no parent");
+  }
 }

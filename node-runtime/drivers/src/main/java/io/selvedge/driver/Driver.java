@@ -21,48 +21,44 @@ import org.jspecify.annotations.Nullable;
  * does not manage are neither reported nor changed.
  */
 public interface Driver<R extends HostResource> {
-    /**
-     * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or
-     * ipsec.
-     */
-    String name();
+  /**
+   * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or ipsec.
+   */
+  String name();
 
-    /**
-     * Returns every managed resource that currently exists on the host. A resource that cannot be
-     * read back completely may have another type than the planned resource with the same key.
-     */
-    Collection<? extends HostResource> observe() throws IOException;
+  /**
+   * Returns every managed resource that currently exists on the host. A resource that cannot be
+   * read back completely may have another type than the planned resource with the same key.
+   */
+  Collection<? extends HostResource> observe() throws IOException;
 
-    /**
-     * Like {@link #observe()}, for a driver that can recognize a resource only if it is planned.
-     */
-    default Collection<? extends HostResource> observe(
-            SortedMap<String, PlannedResource<R>> desired) throws IOException {
-        return observe();
-    }
+  /** Like {@link #observe()}, for a driver that can recognize a resource only if it is planned. */
+  default Collection<? extends HostResource> observe(SortedMap<String, PlannedResource<R>> desired)
+      throws IOException {
+    return observe();
+  }
 
-    /**
-     * Returns the changes that the host needs. A driver may find them without listing all
-     * resources.
-     */
-    default HostResourceDiff<R> diff(SortedMap<String, PlannedResource<R>> desired)
-            throws IOException {
-        return HostResourceDiff.between(observe(desired), desired);
-    }
+  /**
+   * Returns the changes that the host needs. A driver may find them without listing all resources.
+   */
+  default HostResourceDiff<R> diff(SortedMap<String, PlannedResource<R>> desired)
+      throws IOException {
+    return HostResourceDiff.between(observe(desired), desired);
+  }
 
-    /**
-     * Describes foreign configuration on the host that prevents this driver's resources from
-     * working, and how to fix it. Called only when the host matches the plan.
-     *
-     * @return null if there is no conflict
-     */
-    default @Nullable Problem findConflict() throws IOException {
-        return null;
-    }
+  /**
+   * Describes foreign configuration on the host that prevents this driver's resources from working,
+   * and how to fix it. Called only when the host matches the plan.
+   *
+   * @return null if there is no conflict
+   */
+  default @Nullable Problem findConflict() throws IOException {
+    return null;
+  }
 
-    /**
-     * Applies exactly the given diff to the host. Additions are applied before removals wherever
-     * the two could overlap.
-     */
-    void apply(HostResourceDiff<R> diff) throws IOException;
+  /**
+   * Applies exactly the given diff to the host. Additions are applied before removals wherever the
+   * two could overlap.
+   */
+  void apply(HostResourceDiff<R> diff) throws IOException;
 }

@@ -15,74 +15,71 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class KernelReadCache<T> {
-    /** A revision for hosts that are not monitored. It changes with every call. */
-    public static final LongSupplier UNMONITORED = new AtomicLong()::incrementAndGet;
+  /** A revision for hosts that are not monitored. It changes with every call. */
+  public static final LongSupplier UNMONITORED = new AtomicLong()::incrementAndGet;
 
-    private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** The number of entries above which a read is too slow to repeat after every change. */
-    private static final int MANY_ENTRIES = 1_000;
+  /** The number of entries above which a read is too slow to repeat after every change. */
+  private static final int MANY_ENTRIES = 1_000;
 
-    private static final int MAX_HOLD_MILLIS = 10_000;
+  private static final int MAX_HOLD_MILLIS = 10_000;
 
-    private final LongSupplier revision;
-    private final IntSupplier entries;
-    private @Nullable T value;
-    private long valueRevision;
-    private long readAt;
+  private final LongSupplier revision;
+  private final IntSupplier entries;
+  private @Nullable T value;
+  private long valueRevision;
+  private long readAt;
 
-    /** Reads the state from the kernel. */
-    @FunctionalInterface
-    public interface KernelReader<T> {
-        T read() throws IOException;
+  /** Reads the state from the kernel. */
+  @FunctionalInterface
+  public interface KernelReader<T> {
+    T read() throws IOException;
+  }
+
+  /**
+   * Creates an empty cache.
+   *
+   * @param revision returns a number that differs from all earlier results if the state has changed
+   *     before the call
+   */
+  public KernelReadCache(LongSupplier revision) {
+    this(revision, () -> 0);
+  }
+
+  /**
+   * Creates a cache that, for thousands of entries, also holds an outdated result for one
+   * millisecond per entry, and at most 10 s. Reads then take a small share of the time.
+   */
+  public KernelReadCache(LongSupplier revision, IntSupplier entries) {
+    this.entries = entries;
+    this.revision = revision;
+  }
+
+  /** Returns the cached result if it is still valid, and otherwise calls the reader. */
+  public T get(KernelReader<T> reader) throws IOException {
+    long current = revision.getAsLong();
+    long now = System.nanoTime();
+    int size = entries.getAsInt();
+    boolean mayRead =
+        size <= MANY_ENTRIES
+            || now - readAt > TimeUnit.MILLISECONDS.toNanos(Math.min(size, MAX_HOLD_MILLIS));
+    if (value == null || (current != valueRevision && mayRead) || now - readAt > MAX_AGE_NANOS) {
+      value = null;
+      value = reader.read();
+      valueRevision = current;
+      readAt = now;
     }
+    return value;
+  }
 
-    /**
-     * Creates an empty cache.
-     *
-     * @param revision returns a number that differs from all earlier results if the state has
-     *     changed before the call
-     */
-    public KernelReadCache(LongSupplier revision) {
-        this(revision, () -> 0);
-    }
+  /** Replaces the result with the state that a driver's own change has produced. */
+  public void set(T changed) {
+    value = changed;
+  }
 
-    /**
-     * Creates a cache that, for thousands of entries, also holds an outdated result for one
-     * millisecond per entry, and at most 10 s. Reads then take a small share of the time.
-     */
-    public KernelReadCache(LongSupplier revision, IntSupplier entries) {
-        this.entries = entries;
-        this.revision = revision;
-    }
-
-    /** Returns the cached result if it is still valid, and otherwise calls the reader. */
-    public T get(KernelReader<T> reader) throws IOException {
-        long current = revision.getAsLong();
-        long now = System.nanoTime();
-        int size = entries.getAsInt();
-        boolean mayRead =
-                size <= MANY_ENTRIES
-                        || now - readAt
-                                > TimeUnit.MILLISECONDS.toNanos(Math.min(size, MAX_HOLD_MILLIS));
-        if (value == null
-                || (current != valueRevision && mayRead)
-                || now - readAt > MAX_AGE_NANOS) {
-            value = null;
-            value = reader.read();
-            valueRevision = current;
-            readAt = now;
-        }
-        return value;
-    }
-
-    /** Replaces the result with the state that a driver's own change has produced. */
-    public void set(T changed) {
-        value = changed;
-    }
-
-    /** Discards the result. A driver calls this method before it changes the state itself. */
-    public void clear() {
-        value = null;
-    }
+  /** Discards the result. A driver calls this method before it changes the state itself. */
+  public void clear() {
+    value = null;
+  }
 }

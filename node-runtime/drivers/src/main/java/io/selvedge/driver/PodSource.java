@@ -12,20 +12,20 @@ import org.jspecify.annotations.Nullable;
  */
 @FunctionalInterface
 public interface PodSource {
-    /**
-     * The pods that were running at one point in time.
-     *
-     * @param source a human-readable description of where the list came from
-     */
-    record Snapshot(String source, List<RunningPod> pods) {
-        public Snapshot {
-            pods = List.copyOf(pods);
-        }
+  /**
+   * The pods that were running at one point in time.
+   *
+   * @param source a human-readable description of where the list came from
+   */
+  record Snapshot(String source, List<RunningPod> pods) {
+    public Snapshot {
+      pods = List.copyOf(pods);
     }
+  }
 
-    /**
-     * Returns the running pods, or null if no source on the host is available. Null means unknown,
-     * not that there are no pods.
-     */
-    @Nullable Snapshot read();
+  /**
+   * Returns the running pods, or null if no source on the host is available. Null means unknown,
+   * not that there are no pods.
+   */
+  @Nullable Snapshot read();
 }

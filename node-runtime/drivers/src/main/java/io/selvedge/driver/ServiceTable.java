@@ -20,39 +20,39 @@ import org.jspecify.annotations.Nullable;
  * {@link #sync}.
  */
 public interface ServiceTable extends AutoCloseable {
-    /** Supplies Service frontends one at a time. */
-    @FunctionalInterface
-    interface FrontendSource {
-        void forEach(Consumer<ServiceFrontend> consumer);
-    }
+  /** Supplies Service frontends one at a time. */
+  @FunctionalInterface
+  interface FrontendSource {
+    void forEach(Consumer<ServiceFrontend> consumer);
+  }
 
-    /**
-     * Performs a full synchronization: reads the current rules and applies the difference to the
-     * given frontends.
-     */
-    int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all) throws IOException;
+  /**
+   * Performs a full synchronization: reads the current rules and applies the difference to the
+   * given frontends.
+   */
+  int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all) throws IOException;
 
-    /**
-     * Replaces the frontends in {@code before} with those in {@code after}, without reading the
-     * current rules.
-     */
-    int change(List<ServiceFrontend> before, List<ServiceFrontend> after) throws IOException;
+  /**
+   * Replaces the frontends in {@code before} with those in {@code after}, without reading the
+   * current rules.
+   */
+  int change(List<ServiceFrontend> before, List<ServiceFrontend> after) throws IOException;
 
-    /** Removes all Service rules from the host. */
-    int remove() throws IOException;
+  /** Removes all Service rules from the host. */
+  int remove() throws IOException;
 
-    /**
-     * Returns true if it is certain that no other program has modified the Service rules since this
-     * object last synchronized them. False means only that they may have been modified.
-     */
-    boolean isUntouched() throws IOException;
+  /**
+   * Returns true if it is certain that no other program has modified the Service rules since this
+   * object last synchronized them. False means only that they may have been modified.
+   */
+  boolean isUntouched() throws IOException;
 
-    /**
-     * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes
-     * precedence. Returns null if there is no other proxy.
-     */
-    @Nullable Problem conflictingProxy() throws IOException;
+  /**
+   * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes
+   * precedence. Returns null if there is no other proxy.
+   */
+  @Nullable Problem conflictingProxy() throws IOException;
 
-    @Override
-    void close();
+  @Override
+  void close();
 }

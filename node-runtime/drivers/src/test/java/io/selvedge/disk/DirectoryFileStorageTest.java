@@ -13,46 +13,46 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryFileStorageTest extends FileStorageContract {
-    @TempDir Path directory;
+  @TempDir Path directory;
 
-    @Override
-    FileStorage disk() throws IOException {
-        return DirectoryFileStorage.at(directory.resolve("records"));
-    }
+  @Override
+  FileStorage disk() throws IOException {
+    return DirectoryFileStorage.at(directory.resolve("records"));
+  }
 
-    @Test
-    void createsFilesWithOwnerOnlyPermissions() throws IOException {
-        try (var disk = disk()) {
-            disk.append("log", bytes("one"));
-            disk.replace("key", out -> out.write(7));
-        }
-        for (var name : new String[] {"log", "key"}) {
-            assertThat(Files.getPosixFilePermissions(directory.resolve("records").resolve(name)))
-                    .containsExactlyInAnyOrder(
-                            PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
-        }
+  @Test
+  void createsFilesWithOwnerOnlyPermissions() throws IOException {
+    try (var disk = disk()) {
+      disk.append("log", bytes("one"));
+      disk.replace("key", out -> out.write(7));
     }
+    for (var name : new String[] {"log", "key"}) {
+      assertThat(Files.getPosixFilePermissions(directory.resolve("records").resolve(name)))
+          .containsExactlyInAnyOrder(
+              PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    }
+  }
 
-    @Test
-    void restrictsPermissionsOfWorldReadableFileOnRead() throws IOException {
-        try (var disk = disk()) {
-            disk.append("log", bytes("one"));
-            var log = directory.resolve("records").resolve("log");
-            Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-r--r--"));
-            assertThat(disk.read("log")).isEqualTo(bytes("one"));
-            assertThat(Files.getPosixFilePermissions(log))
-                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
-        }
+  @Test
+  void restrictsPermissionsOfWorldReadableFileOnRead() throws IOException {
+    try (var disk = disk()) {
+      disk.append("log", bytes("one"));
+      var log = directory.resolve("records").resolve("log");
+      Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-r--r--"));
+      assertThat(disk.read("log")).isEqualTo(bytes("one"));
+      assertThat(Files.getPosixFilePermissions(log))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
+  }
 
-    @Test
-    void deletesLeftoverTemporaryFileOnLock() throws IOException {
-        var tempFile = directory.resolve("records").resolve(".key.tmp");
-        try (var disk = disk()) {
-            Files.writeString(tempFile, "ha");
-            assertThat(disk.list()).isEmpty();
-            disk.lock();
-            assertThat(tempFile).doesNotExist();
-        }
+  @Test
+  void deletesLeftoverTemporaryFileOnLock() throws IOException {
+    var tempFile = directory.resolve("records").resolve(".key.tmp");
+    try (var disk = disk()) {
+      Files.writeString(tempFile, "ha");
+      assertThat(disk.list()).isEmpty();
+      disk.lock();
+      assertThat(tempFile).doesNotExist();
     }
+  }
 }

@@ -22,159 +22,154 @@ import javax.net.ssl.SSLParameters;
  * the invitation in order.
  */
 public final class JoinClient implements AutoCloseable {
-    /**
-     * The path for join requests. After storing the response, the node confirms the join at {@link
-     * #JOINED}.
-     */
-    public static final String JOIN = "/v1/join";
+  /**
+   * The path for join requests. After storing the response, the node confirms the join at {@link
+   * #JOINED}.
+   */
+  public static final String JOIN = "/v1/join";
 
-    public static final String JOINED = "/v1/joined";
+  public static final String JOINED = "/v1/joined";
 
-    /** The path for join requests whose secret is a Kubernetes service account token. */
-    public static final String BY_TOKEN = "/v1/join-by-token";
+  /** The path for join requests whose secret is a Kubernetes service account token. */
+  public static final String BY_TOKEN = "/v1/join-by-token";
 
-    /** The path at which a cluster joins a cluster set. It confirms at {@link #CLUSTER_JOINED}. */
-    public static final String CLUSTER_JOIN = "/v1/cluster/join";
+  /** The path at which a cluster joins a cluster set. It confirms at {@link #CLUSTER_JOINED}. */
+  public static final String CLUSTER_JOIN = "/v1/cluster/join";
 
-    public static final String CLUSTER_JOINED = "/v1/cluster/joined";
+  public static final String CLUSTER_JOINED = "/v1/cluster/joined";
 
-    /**
-     * The HTTP header with the fingerprint of the CA that the joining host expects. The server can
-     * then detect a CA mismatch before it uses up the one-time invitation.
-     */
-    public static final String CA_HEADER = "Selvedge-Ca";
+  /**
+   * The HTTP header with the fingerprint of the CA that the joining host expects. The server can
+   * then detect a CA mismatch before it uses up the one-time invitation.
+   */
+  public static final String CA_HEADER = "Selvedge-Ca";
 
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-    /**
-     * The timeout for the response to a join request. It is longer than the authority needs to
-     * admit the node.
-     */
-    private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
+  /**
+   * The timeout for the response to a join request. It is longer than the authority needs to admit
+   * the node.
+   */
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
 
-    /**
-     * The time after which a broken connection suggests that the link was too slow for the server.
-     */
-    private static final Duration SLOW_REQUEST = Duration.ofSeconds(15);
+  /**
+   * The time after which a broken connection suggests that the link was too slow for the server.
+   */
+  private static final Duration SLOW_REQUEST = Duration.ofSeconds(15);
 
-    private static final int MAX_SLOW_ATTEMPTS = 6;
-    private static final int OK = 200;
+  private static final int MAX_SLOW_ATTEMPTS = 6;
+  private static final int OK = 200;
 
-    /** The HTTP status with which the server reports a temporary failure. */
-    private static final int UNAVAILABLE = 503;
+  /** The HTTP status with which the server reports a temporary failure. */
+  private static final int UNAVAILABLE = 503;
 
-    private final Invitation invitation;
-    private final HttpClient client;
+  private final Invitation invitation;
+  private final HttpClient client;
 
-    JoinClient(Invitation invitation) {
-        this.invitation = invitation;
-        this.client =
-                HttpClient.newBuilder()
-                        .sslContext(PinnedKeyTrustManager.context(invitation.serverFingerprint()))
-                        .sslParameters(new SSLParameters(null, new String[] {"TLSv1.3"}))
-                        .connectTimeout(CONNECT_TIMEOUT)
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build();
+  JoinClient(Invitation invitation) {
+    this.invitation = invitation;
+    this.client =
+        HttpClient.newBuilder()
+            .sslContext(PinnedKeyTrustManager.context(invitation.serverFingerprint()))
+            .sslParameters(new SSLParameters(null, new String[] {"TLSv1.3"}))
+            .connectTimeout(CONNECT_TIMEOUT)
+            .version(HttpClient.Version.HTTP_1_1)
+            .build();
+  }
+
+  /**
+   * Sends a request and returns the response body.
+   *
+   * @throws JoinRejectedException if the server rejects the request
+   */
+  String post(String path, JoinRequest request) throws IOException {
+    return post(
+        path,
+        request.text(),
+        failures ->
+            ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
+                    + " invite' is still running on the cloud node or that token joins"
+                    + " are enabled, and that this host can reach its port; then run the"
+                    + " command again")
+                .formatted(invitation.node(), failures));
+  }
+
+  /**
+   * Sends a request body and returns the response body.
+   *
+   * @param unreachable builds the error message from the failures of all addresses
+   */
+  String post(String path, String request, UnaryOperator<String> unreachable) throws IOException {
+    var failures = new ArrayList<String>();
+    for (var address : invitation.addresses()) {
+      HttpResponse<String> response;
+      try {
+        response = sendWithRetries(address, path, request);
+      } catch (InterruptedIOException stopped) {
+        throw stopped;
+      } catch (IOException unreached) {
+        failures.add(address + ": " + reason(unreached));
+        continue;
+      }
+      return body(response);
     }
+    throw new ConnectException(unreachable.apply(String.join("; ", failures)));
+  }
 
-    /**
-     * Sends a request and returns the response body.
-     *
-     * @throws JoinRejectedException if the server rejects the request
-     */
-    String post(String path, JoinRequest request) throws IOException {
-        return post(
-                path,
-                request.text(),
-                failures ->
-                        ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
-                                        + " invite' is still running on the cloud node or that token joins"
-                                        + " are enabled, and that this host can reach its port; then run the"
-                                        + " command again")
-                                .formatted(invitation.node(), failures));
-    }
+  private static String body(HttpResponse<String> response) throws IOException {
+    return switch (response.statusCode()) {
+      case OK -> response.body();
+      case UNAVAILABLE -> throw new IOException(response.body().strip());
+      default -> throw new JoinRejectedException(response.body().strip());
+    };
+  }
 
-    /**
-     * Sends a request body and returns the response body.
-     *
-     * @param unreachable builds the error message from the failures of all addresses
-     */
-    String post(String path, String request, UnaryOperator<String> unreachable) throws IOException {
-        var failures = new ArrayList<String>();
-        for (var address : invitation.addresses()) {
-            HttpResponse<String> response;
-            try {
-                response = sendWithRetries(address, path, request);
-            } catch (InterruptedIOException stopped) {
-                throw stopped;
-            } catch (IOException unreached) {
-                failures.add(address + ": " + reason(unreached));
-                continue;
-            }
-            return body(response);
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  /** Repeats a request that the server has cut off. A repeated request gets the same response. */
+  private HttpResponse<String> sendWithRetries(String address, String path, String request)
+      throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      long start = System.nanoTime();
+      try {
+        return send(address, path, request);
+      } catch (HttpTimeoutException | InterruptedIOException unanswered) {
+        throw unanswered;
+      } catch (IOException broken) {
+        if (attempt == MAX_SLOW_ATTEMPTS || System.nanoTime() - start < SLOW_REQUEST.toNanos()) {
+          throw broken;
         }
-        throw new ConnectException(unreachable.apply(String.join("; ", failures)));
+      }
     }
+  }
 
-    private static String body(HttpResponse<String> response) throws IOException {
-        return switch (response.statusCode()) {
-            case OK -> response.body();
-            case UNAVAILABLE -> throw new IOException(response.body().strip());
-            default -> throw new JoinRejectedException(response.body().strip());
-        };
+  private HttpResponse<String> send(String address, String path, String request)
+      throws IOException {
+    var httpRequest =
+        HttpRequest.newBuilder(URI.create("https://" + address + path))
+            .timeout(RESPONSE_TIMEOUT)
+            .header(CA_HEADER, invitation.ca().hex())
+            .POST(BodyPublishers.ofString(request))
+            .build();
+    try {
+      return client.send(
+          httpRequest, BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the join was interrupted: run the command again to resume");
     }
+  }
 
-    @Override
-    public void close() {
-        client.close();
+  /** Returns the message of the root cause, because the wrapping exceptions add no information. */
+  private static String reason(Throwable thrown) {
+    var innermost = thrown;
+    while (innermost.getCause() != null) {
+      innermost = innermost.getCause();
     }
-
-    /** Repeats a request that the server has cut off. A repeated request gets the same response. */
-    private HttpResponse<String> sendWithRetries(String address, String path, String request)
-            throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            long start = System.nanoTime();
-            try {
-                return send(address, path, request);
-            } catch (HttpTimeoutException | InterruptedIOException unanswered) {
-                throw unanswered;
-            } catch (IOException broken) {
-                if (attempt == MAX_SLOW_ATTEMPTS
-                        || System.nanoTime() - start < SLOW_REQUEST.toNanos()) {
-                    throw broken;
-                }
-            }
-        }
-    }
-
-    private HttpResponse<String> send(String address, String path, String request)
-            throws IOException {
-        var httpRequest =
-                HttpRequest.newBuilder(URI.create("https://" + address + path))
-                        .timeout(RESPONSE_TIMEOUT)
-                        .header(CA_HEADER, invitation.ca().hex())
-                        .POST(BodyPublishers.ofString(request))
-                        .build();
-        try {
-            return client.send(
-                    httpRequest,
-                    BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException(
-                    "the join was interrupted: run the command again to resume");
-        }
-    }
-
-    /**
-     * Returns the message of the root cause, because the wrapping exceptions add no information.
-     */
-    private static String reason(Throwable thrown) {
-        var innermost = thrown;
-        while (innermost.getCause() != null) {
-            innermost = innermost.getCause();
-        }
-        var message = innermost.getMessage();
-        return message == null ? "no response" : message;
-    }
+    var message = innermost.getMessage();
+    return message == null ? "no response" : message;
+  }
 }

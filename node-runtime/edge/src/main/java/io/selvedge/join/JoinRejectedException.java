@@ -9,9 +9,9 @@ import java.io.IOException;
  * step.
  */
 public final class JoinRejectedException extends IOException {
-    private static final long serialVersionUID = 1;
+  private static final long serialVersionUID = 1;
 
-    public JoinRejectedException(String message) {
-        super(message);
-    }
+  public JoinRejectedException(String message) {
+    super(message);
+  }
 }

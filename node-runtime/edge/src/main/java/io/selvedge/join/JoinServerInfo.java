@@ -19,49 +19,49 @@ import java.util.List;
  * @param ca the SHA-256 hash of the fabric's CA certificate
  */
 public record JoinServerInfo(
-        String fabric,
-        List<String> addresses,
-        Bytes serverFingerprint,
-        RecordPublicKey root,
-        RecordPublicKey authority,
-        Bytes ca) {
-    public JoinServerInfo {
-        addresses = List.copyOf(addresses);
-    }
+    String fabric,
+    List<String> addresses,
+    Bytes serverFingerprint,
+    RecordPublicKey root,
+    RecordPublicKey authority,
+    Bytes ca) {
+  public JoinServerInfo {
+    addresses = List.copyOf(addresses);
+  }
 
-    /** Parses the format of {@link #text}, or extracts the endpoint from an invitation token. */
-    public static JoinServerInfo parse(String text) {
-        return Invitation.read(text, JoinServerInfo::of);
-    }
+  /** Parses the format of {@link #text}, or extracts the endpoint from an invitation token. */
+  public static JoinServerInfo parse(String text) {
+    return Invitation.read(text, JoinServerInfo::of);
+  }
 
-    static JoinServerInfo of(NameValueLines fields) {
-        return new JoinServerInfo(
-                fields.text("fabric"),
-                List.of(fields.text("ask").split(",")),
-                fields.bytes("server"),
-                fields.recordKey("root"),
-                fields.recordKey("authority"),
-                fields.bytes("ca"));
-    }
+  static JoinServerInfo of(NameValueLines fields) {
+    return new JoinServerInfo(
+        fields.text("fabric"),
+        List.of(fields.text("ask").split(",")),
+        fields.bytes("server"),
+        fields.recordKey("root"),
+        fields.recordKey("authority"),
+        fields.bytes("ca"));
+  }
 
-    /** Encodes the endpoint as a token in the same format as an invitation. */
-    public String text() {
-        return Invitation.encode(Invitation.PREFIX, fields());
-    }
+  /** Encodes the endpoint as a token in the same format as an invitation. */
+  public String text() {
+    return Invitation.encode(Invitation.PREFIX, fields());
+  }
 
-    /** Returns an invitation to this endpoint for the given node, expiry time and secret. */
-    public Invitation invitationFor(String node, Instant expiresAt, Bytes secret) {
-        return new Invitation(
-                node, fabric, addresses, serverFingerprint, expiresAt, root, authority, ca, secret);
-    }
+  /** Returns an invitation to this endpoint for the given node, expiry time and secret. */
+  public Invitation invitationFor(String node, Instant expiresAt, Bytes secret) {
+    return new Invitation(
+        node, fabric, addresses, serverFingerprint, expiresAt, root, authority, ca, secret);
+  }
 
-    NameValueLines fields() {
-        return NameValueLines.empty()
-                .with("fabric", fabric)
-                .with("ask", String.join(",", addresses))
-                .with("server", serverFingerprint)
-                .with("root", root.bytes())
-                .with("authority", authority.bytes())
-                .with("ca", ca);
-    }
+  NameValueLines fields() {
+    return NameValueLines.empty()
+        .with("fabric", fabric)
+        .with("ask", String.join(",", addresses))
+        .with("server", serverFingerprint)
+        .with("root", root.bytes())
+        .with("authority", authority.bytes())
+        .with("ca", ca);
+  }
 }

@@ -19,74 +19,73 @@ import java.util.stream.Collectors;
  * IllegalArgumentException}.
  */
 public record NameValueLines(SortedMap<String, String> byName) {
-    public NameValueLines {
-        byName = Immutable.sortedMap(byName);
-    }
+  public NameValueLines {
+    byName = Immutable.sortedMap(byName);
+  }
 
-    public static NameValueLines parse(String text) {
-        var byName = new TreeMap<String, String>();
-        for (var line : text.lines().toList()) {
-            int equals = line.indexOf('=');
-            if (equals < 1
-                    || byName.put(line.substring(0, equals), line.substring(equals + 1)) != null) {
-                throw new IllegalArgumentException("expected name=value lines with unique names");
-            }
-        }
-        return new NameValueLines(byName);
+  public static NameValueLines parse(String text) {
+    var byName = new TreeMap<String, String>();
+    for (var line : text.lines().toList()) {
+      int equals = line.indexOf('=');
+      if (equals < 1 || byName.put(line.substring(0, equals), line.substring(equals + 1)) != null) {
+        throw new IllegalArgumentException("expected name=value lines with unique names");
+      }
     }
+    return new NameValueLines(byName);
+  }
 
-    public static NameValueLines empty() {
-        return new NameValueLines(new TreeMap<>());
-    }
+  public static NameValueLines empty() {
+    return new NameValueLines(new TreeMap<>());
+  }
 
-    public NameValueLines with(String name, Object value) {
-        var all = new TreeMap<>(byName);
-        all.put(name, value instanceof Bytes bytes ? encoded(bytes) : value.toString());
-        return new NameValueLines(all);
-    }
+  public NameValueLines with(String name, Object value) {
+    var all = new TreeMap<>(byName);
+    all.put(name, value instanceof Bytes bytes ? encoded(bytes) : value.toString());
+    return new NameValueLines(all);
+  }
 
-    public String text() {
-        return byName.entrySet().stream()
-                .map(field -> field.getKey() + "=" + field.getValue() + "\n")
-                .collect(Collectors.joining());
-    }
+  public String text() {
+    return byName.entrySet().stream()
+        .map(field -> field.getKey() + "=" + field.getValue() + "\n")
+        .collect(Collectors.joining());
+  }
 
-    public boolean has(String name) {
-        return byName.containsKey(name);
-    }
+  public boolean has(String name) {
+    return byName.containsKey(name);
+  }
 
-    public String text(String name) {
-        var value = byName.get(name);
-        if (value == null || value.isEmpty()) {
-            throw new IllegalArgumentException("the field " + name + " is missing");
-        }
-        return value;
+  public String text(String name) {
+    var value = byName.get(name);
+    if (value == null || value.isEmpty()) {
+      throw new IllegalArgumentException("the field " + name + " is missing");
     }
+    return value;
+  }
 
-    public Bytes bytes(String name) {
-        return Bytes.of(Base64.getUrlDecoder().decode(text(name)));
-    }
+  public Bytes bytes(String name) {
+    return Bytes.of(Base64.getUrlDecoder().decode(text(name)));
+  }
 
-    public RecordPublicKey recordKey(String name) {
-        return new RecordPublicKey(bytes(name));
-    }
+  public RecordPublicKey recordKey(String name) {
+    return new RecordPublicKey(bytes(name));
+  }
 
-    public Instant instant(String name) {
-        try {
-            return Instant.parse(text(name));
-        } catch (DateTimeParseException invalid) {
-            throw new IllegalArgumentException(
-                    "the field " + name + " is not a valid timestamp", invalid);
-        }
+  public Instant instant(String name) {
+    try {
+      return Instant.parse(text(name));
+    } catch (DateTimeParseException invalid) {
+      throw new IllegalArgumentException(
+          "the field " + name + " is not a valid timestamp", invalid);
     }
+  }
 
-    /** Returns only the field names, because values may be secret. */
-    @Override
-    public String toString() {
-        return "Fields" + byName.keySet();
-    }
+  /** Returns only the field names, because values may be secret. */
+  @Override
+  public String toString() {
+    return "Fields" + byName.keySet();
+  }
 
-    private static String encoded(Bytes bytes) {
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toArray());
-    }
+  private static String encoded(Bytes bytes) {
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toArray());
+  }
 }

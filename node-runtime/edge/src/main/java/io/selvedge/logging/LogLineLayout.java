@@ -18,45 +18,44 @@ import org.jspecify.annotations.Nullable;
  * 200 classes to produce the same output.
  */
 final class LogLineLayout extends LayoutBase<ILoggingEvent> {
-    private static final int MAX_FRAMES = 12;
-    private static final int NAME_LENGTH = 24;
+  private static final int MAX_FRAMES = 12;
+  private static final int NAME_LENGTH = 24;
 
-    private final DateTimeFormatter time =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSXXX")
-                    .withZone(ZoneId.systemDefault());
-    private final TargetLengthBasedClassNameAbbreviator abbreviator =
-            new TargetLengthBasedClassNameAbbreviator(NAME_LENGTH);
+  private final DateTimeFormatter time =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSXXX").withZone(ZoneId.systemDefault());
+  private final TargetLengthBasedClassNameAbbreviator abbreviator =
+      new TargetLengthBasedClassNameAbbreviator(NAME_LENGTH);
 
-    @Override
-    public String doLayout(ILoggingEvent event) {
-        var line = new StringBuilder(160);
-        time.formatTo(Instant.ofEpochMilli(event.getTimeStamp()), line);
-        line.append(' ').append(event.getLevel());
-        line.append(event.getLevel().levelStr.length() < 5 ? "  " : " ");
-        line.append(abbreviator.abbreviate(event.getLoggerName())).append(' ');
-        line.append(event.getFormattedMessage());
-        var pairs = event.getKeyValuePairs();
-        if (pairs != null) {
-            for (var pair : pairs) {
-                line.append(' ').append(pair.key).append("=\"").append(pair.value).append('"');
-            }
-        }
-        line.append('\n');
-        append(line, event.getThrowableProxy());
-        return line.toString();
+  @Override
+  public String doLayout(ILoggingEvent event) {
+    var line = new StringBuilder(160);
+    time.formatTo(Instant.ofEpochMilli(event.getTimeStamp()), line);
+    line.append(' ').append(event.getLevel());
+    line.append(event.getLevel().levelStr.length() < 5 ? "  " : " ");
+    line.append(abbreviator.abbreviate(event.getLoggerName())).append(' ');
+    line.append(event.getFormattedMessage());
+    var pairs = event.getKeyValuePairs();
+    if (pairs != null) {
+      for (var pair : pairs) {
+        line.append(' ').append(pair.key).append("=\"").append(pair.value).append('"');
+      }
     }
+    line.append('\n');
+    append(line, event.getThrowableProxy());
+    return line.toString();
+  }
 
-    private static void append(StringBuilder lines, @Nullable IThrowableProxy thrown) {
-        if (thrown == null) {
-            return;
-        }
-        ThrowableProxyUtil.subjoinFirstLine(lines, thrown);
-        lines.append('\n');
-        var frames = thrown.getStackTraceElementProxyArray();
-        int own = frames.length - thrown.getCommonFrames();
-        for (int i = 0; i < Math.min(own, MAX_FRAMES); i++) {
-            lines.append('\t').append(frames[i]).append('\n');
-        }
-        append(lines, thrown.getCause());
+  private static void append(StringBuilder lines, @Nullable IThrowableProxy thrown) {
+    if (thrown == null) {
+      return;
     }
+    ThrowableProxyUtil.subjoinFirstLine(lines, thrown);
+    lines.append('\n');
+    var frames = thrown.getStackTraceElementProxyArray();
+    int own = frames.length - thrown.getCommonFrames();
+    for (int i = 0; i < Math.min(own, MAX_FRAMES); i++) {
+      lines.append('\t').append(frames[i]).append('\n');
+    }
+    append(lines, thrown.getCause());
+  }
 }

@@ -25,72 +25,72 @@ import java.nio.charset.StandardCharsets;
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogToStderr extends ContextAwareBase implements Configurator {
-    private static final int RECENT_BYTES = 256 << 10;
+  private static final int RECENT_BYTES = 256 << 10;
 
-    /** The end of the log, for support bundles, because a pod cannot read its own log. */
-    private static final ByteArrayOutputStream RECENT = new ByteArrayOutputStream();
+  /** The end of the log, for support bundles, because a pod cannot read its own log. */
+  private static final ByteArrayOutputStream RECENT = new ByteArrayOutputStream();
 
-    /** Returns the last 128 to 256 KiB of the log. */
-    public static String recentLines() {
-        return RECENT.toString(StandardCharsets.UTF_8);
+  /** Returns the last 128 to 256 KiB of the log. */
+  public static String recentLines() {
+    return RECENT.toString(StandardCharsets.UTF_8);
+  }
+
+  private static synchronized void remember(byte[] line) {
+    if (RECENT.size() + line.length > RECENT_BYTES) {
+      var old = RECENT.toByteArray();
+      RECENT.reset();
+      RECENT.write(old, old.length / 2, old.length - old.length / 2);
     }
+    RECENT.writeBytes(line);
+  }
 
-    private static synchronized void remember(byte[] line) {
-        if (RECENT.size() + line.length > RECENT_BYTES) {
-            var old = RECENT.toByteArray();
-            RECENT.reset();
-            RECENT.write(old, old.length / 2, old.length - old.length / 2);
-        }
-        RECENT.writeBytes(line);
+  @Override
+  public ExecutionStatus configure(LoggerContext context) {
+    if (System.getProperty("logback.configurationFile") != null) {
+      return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
+    var simulated = new MDCFilter();
+    simulated.setMDCKey("simulated");
+    simulated.setValue("true");
+    simulated.setOnMatch("DENY");
+    simulated.start();
+    context.addTurboFilter(simulated);
 
-    @Override
-    public ExecutionStatus configure(LoggerContext context) {
-        if (System.getProperty("logback.configurationFile") != null) {
-            return ExecutionStatus.INVOKE_NEXT_IF_ANY;
-        }
-        var simulated = new MDCFilter();
-        simulated.setMDCKey("simulated");
-        simulated.setValue("true");
-        simulated.setOnMatch("DENY");
-        simulated.start();
-        context.addTurboFilter(simulated);
-
-        var line = new LogLineLayout();
-        line.setContext(context);
-        line.start();
-        var encoder =
-                new LayoutWrappingEncoder<ILoggingEvent>() {
-                    @Override
-                    public byte[] encode(ILoggingEvent event) {
-                        var bytes = super.encode(event);
-                        remember(bytes);
-                        return bytes;
-                    }
-                };
-        encoder.setContext(context);
-        encoder.setLayout(line);
-        encoder.start();
-        var stderr = new ConsoleAppender<ILoggingEvent>();
-        stderr.setContext(context);
-        stderr.setTarget("System.err");
-        stderr.setEncoder(encoder);
-        stderr.start();
-        var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        root.setLevel(Level.toLevel(System.getProperty("selvedge.log"), Level.WARN));
-        root.addAppender(stderr);
-        // Hikari warns whenever it instantiates a JDBC driver itself, which is how the H2 driver is
-        // created.
-        context.getLogger("com.zaxxer.hikari.util.DriverDataSource").setLevel(Level.ERROR);
-        // Flyway warns about every H2 version that is newer than Flyway itself.
-        context.getLogger("org.flywaydb.core.internal.database").setLevel(Level.ERROR);
-        // Fabric8 logs every closed watch as an error. Selvedge's Kubernetes code logs the real
-        // failures itself.
-        context.getLogger("io.fabric8").setLevel(Level.OFF);
-        // These Akka loggers write two lines per second for each unreachable cloud node. Selvedge's
-        // own discovery logs only when reachability changes.
-        context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
-        context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
-        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
-    }
+    var line = new LogLineLayout();
+    line.setContext(context);
+    line.start();
+    var encoder =
+        new LayoutWrappingEncoder<ILoggingEvent>() {
+          @Override
+          public byte[] encode(ILoggingEvent event) {
+            var bytes = super.encode(event);
+            remember(bytes);
+            return bytes;
+          }
+        };
+    encoder.setContext(context);
+    encoder.setLayout(line);
+    encoder.start();
+    var stderr = new ConsoleAppender<ILoggingEvent>();
+    stderr.setContext(context);
+    stderr.setTarget("System.err");
+    stderr.setEncoder(encoder);
+    stderr.start();
+    var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.toLevel(System.getProperty("selvedge.log"), Level.WARN));
+    root.addAppender(stderr);
+    // Hikari warns whenever it instantiates a JDBC driver itself, which is how the H2 driver is
+    // created.
+    context.getLogger("com.zaxxer.hikari.util.DriverDataSource").setLevel(Level.ERROR);
+    // Flyway warns about every H2 version that is newer than Flyway itself.
+    context.getLogger("org.flywaydb.core.internal.database").setLevel(Level.ERROR);
+    // Fabric8 logs every closed watch as an error. Selvedge's Kubernetes code logs the real
+    // failures itself.
+    context.getLogger("io.fabric8").setLevel(Level.OFF);
+    // These Akka loggers write two lines per second for each unreachable cloud node. Selvedge's
+    // own discovery logs only when reachability changes.
+    context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
+    context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
 }

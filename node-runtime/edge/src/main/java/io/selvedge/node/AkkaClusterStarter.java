@@ -63,481 +63,469 @@ import org.slf4j.LoggerFactory;
  * journal can be opened. A failure of the Akka cluster does not affect the node agent.
  */
 final class AkkaClusterStarter implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterStarter.class);
-    private static final Backoff BACKOFF =
-            Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
+  private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterStarter.class);
+  private static final Backoff BACKOFF =
+      Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * The maximum time to wait for the actor system at shutdown, so that the entities' last events
-     * still reach the journal.
-     */
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
+  /**
+   * The maximum time to wait for the actor system at shutdown, so that the entities' last events
+   * still reach the journal.
+   */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The silence after which a connection is closed. A peer that still runs reconnects. */
-    private static final Duration DEAD_CONNECTION_AGE = Duration.ofMinutes(15);
+  /** The silence after which a connection is closed. A peer that still runs reconnects. */
+  private static final Duration DEAD_CONNECTION_AGE = Duration.ofMinutes(15);
 
-    private final AtomicLong sweptAt = new AtomicLong(MonotonicClock.nowMillis());
-    private final NodeSettings settings;
-    private final NodeIdentity identity;
-    private final StatusRegistry statusRegistry;
-    private final BooleanSupplier overloaded;
-    private final AkkaClusterJoinDelay joinGate;
-    private final QueryReplyTracker replies = new QueryReplyTracker();
-    private final DiagnosticsService diagnostics;
-    private final NodeCertificateManager certificate;
-    private volatile @Nullable AkkaClusterManager clusterManager;
-    private volatile @Nullable View latest;
-    private @Nullable Thread startThread;
+  private final AtomicLong sweptAt = new AtomicLong(MonotonicClock.nowMillis());
+  private final NodeSettings settings;
+  private final NodeIdentity identity;
+  private final StatusRegistry statusRegistry;
+  private final BooleanSupplier overloaded;
+  private final AkkaClusterJoinDelay joinGate;
+  private final QueryReplyTracker replies = new QueryReplyTracker();
+  private final DiagnosticsService diagnostics;
+  private final NodeCertificateManager certificate;
+  private volatile @Nullable AkkaClusterManager clusterManager;
+  private volatile @Nullable View latest;
+  private @Nullable Thread startThread;
 
-    /** The component to run in the Akka cluster, or null until the cluster may start. */
-    private @Nullable AkkaClusterComponent component;
+  /** The component to run in the Akka cluster, or null until the cluster may start. */
+  private @Nullable AkkaClusterComponent component;
 
-    private volatile @Nullable NodeAuthority authority;
-    private @Nullable String site;
-    private boolean closed;
+  private volatile @Nullable NodeAuthority authority;
+  private @Nullable String site;
+  private boolean closed;
 
-    /**
-     * Creates a starter that does nothing until the first {@link #update}.
-     *
-     * @param overloaded returns whether the host is overloaded, in which case tunnel setup has
-     *     priority over joining
-     */
-    AkkaClusterStarter(
-            NodeSettings settings,
-            NodeIdentity identity,
-            StatusRegistry statusRegistry,
-            BooleanSupplier overloaded,
-            PodPinger pods) {
-        this.settings = settings;
-        this.identity = identity;
-        this.statusRegistry = statusRegistry;
-        this.overloaded = overloaded;
-        this.joinGate = new AkkaClusterJoinDelay(overloaded, this::paths, TIMEOUT);
-        this.diagnostics =
-                new DiagnosticsService(
-                        statusRegistry,
-                        this::queryNode,
-                        pods::send,
-                        pods,
-                        this::absenceReason,
-                        this::problems,
-                        this::reportedHealth);
-        this.certificate =
-                new NodeCertificateManager(
-                        settings.enrollment(),
-                        key -> currentView().trust().isActiveAuthority(key),
-                        statusRegistry.problems());
-        certificate.checkExpiry();
+  /**
+   * Creates a starter that does nothing until the first {@link #update}.
+   *
+   * @param overloaded returns whether the host is overloaded, in which case tunnel setup has
+   *     priority over joining
+   */
+  AkkaClusterStarter(
+      NodeSettings settings,
+      NodeIdentity identity,
+      StatusRegistry statusRegistry,
+      BooleanSupplier overloaded,
+      PodPinger pods) {
+    this.settings = settings;
+    this.identity = identity;
+    this.statusRegistry = statusRegistry;
+    this.overloaded = overloaded;
+    this.joinGate = new AkkaClusterJoinDelay(overloaded, this::paths, TIMEOUT);
+    this.diagnostics =
+        new DiagnosticsService(
+            statusRegistry,
+            this::queryNode,
+            pods::send,
+            pods,
+            this::absenceReason,
+            this::problems,
+            this::reportedHealth);
+    this.certificate =
+        new NodeCertificateManager(
+            settings.enrollment(),
+            key -> currentView().trust().isActiveAuthority(key),
+            statusRegistry.problems());
+    certificate.checkExpiry();
+  }
+
+  /**
+   * Returns the current paths to this node's peers, and whether they are final and probed. More
+   * peers may still appear while the node's records differ from those of its gossip neighbors, or
+   * while it lacks the records of some Community members.
+   */
+  private StatusRegistry.PeerPaths paths() {
+    var paths = statusRegistry.paths();
+    return new StatusRegistry.PeerPaths(
+        paths.peers(),
+        paths.complete()
+            && statusRegistry.replication().inSync()
+            && statusRegistry.health() != PathHealth.UNKNOWN
+            && knowsAllMembers(currentView()));
+  }
+
+  private boolean knowsAllMembers(View view) {
+    return view.communities().entrySet().stream()
+        .filter(each -> view.isMember(identity.subject(), each.getKey()))
+        .allMatch(each -> view.members(each.getKey()).equals(each.getValue().payload().members()));
+  }
+
+  /**
+   * Returns the current view, which is the trusted state derived from the node's records. Must not
+   * be called before the first {@link #update}.
+   */
+  private View currentView() {
+    return Objects.requireNonNull(latest);
+  }
+
+  private String handleRemoteQuery(IpAddress sender, String line) {
+    return line.startsWith(CertificateRenewal.PREFIX)
+        ? certificate.install(line)
+        : diagnostics.answerRemote(sender, line);
+  }
+
+  private CompletionStage<String> deliver(IpAddress node, String renewal) {
+    return node.equals(identity.grant().fabricAddress())
+        ? CompletableFuture.completedStage(certificate.install(renewal))
+        : queryNode(node, renewal, TIMEOUT);
+  }
+
+  /**
+   * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka
+   * reconnects immediately. Does not block.
+   */
+  void reconnect(Set<Subject> peers) {
+    var view = latest;
+    if (view == null || clusterManager == null) {
+      return;
     }
+    closeDeadConnections();
+    var addresses =
+        peers.stream()
+            .map(view::grant)
+            .filter(Objects::nonNull)
+            .map(grant -> grant.payload().fabricAddress())
+            .collect(Collectors.toSet());
+    Thread.ofVirtual()
+        .name("reconnect")
+        .start(() -> {
+          try {
+            aborter().abort(addresses);
+          } catch (IOException failed) {
+            LOG.info(
+                "failed to reset stalled connections to {}, so"
+                    + " reconnecting may take up to two minutes: {}",
+                addresses,
+                failed.getMessage());
+          }
+        });
+  }
 
-    /**
-     * Returns the current paths to this node's peers, and whether they are final and probed. More
-     * peers may still appear while the node's records differ from those of its gossip neighbors, or
-     * while it lacks the records of some Community members.
-     */
-    private StatusRegistry.PeerPaths paths() {
-        var paths = statusRegistry.paths();
-        return new StatusRegistry.PeerPaths(
-                paths.peers(),
-                paths.complete()
-                        && statusRegistry.replication().inSync()
-                        && statusRegistry.health() != PathHealth.UNKNOWN
-                        && knowsAllMembers(currentView()));
+  /** Returns the Akka cluster manager, or null if the cluster has not started yet. */
+  @Nullable AkkaClusterManager clusterManager() {
+    return clusterManager;
+  }
+
+  /**
+   * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects
+   * reports until the journal is open.
+   */
+  @Nullable ReportSink reports() {
+    return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
+  }
+
+  private CompletionStage<ReportAck> submitReport(Subject node, ReportMessage.FromNode message) {
+    var open = authority;
+    if (open == null) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("the authority's journal is not open yet"));
     }
+    return hasGossipBacklog() && overloaded.getAsBoolean()
+        ? CompletableFuture.failedFuture(
+            new IllegalStateException(
+                "the host is overloaded, and the gossip backlog has" + " priority over reports"))
+        : open.reports().submit(node, message);
+  }
 
-    private boolean knowsAllMembers(View view) {
-        return view.communities().entrySet().stream()
-                .filter(each -> view.isMember(identity.subject(), each.getKey()))
-                .allMatch(each ->
-                        view.members(each.getKey()).equals(each.getValue().payload().members()));
+  private boolean hasGossipBacklog() {
+    var gossip = statusRegistry.backlogs().get("gossip");
+    return gossip != null && gossip.isLong();
+  }
+
+  /**
+   * Applies a new view (the trusted state derived from the node's records) by updating the Akka
+   * seed nodes. The first call starts the Akka cluster member in the background. Never waits for
+   * the authority's journal.
+   */
+  synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
+    var before = latest;
+    latest = view;
+    var running = clusterManager;
+    if (running != null) {
+      updateSeeds(running, view);
+      closeDeadConnections();
+      // A node that is revoked itself must not remove the other members.
+      if (before != null && view.grant(identity.subject()) != null) {
+        disconnect(running, view.rejectedSince(before, identity.grant()));
+      }
+    } else if (component != null) {
+      start(component); // Retry, because the TLS key could not be read earlier.
+    } else if (startThread == null) {
+      boolean cloud = identity.grant().roles().contains(Role.CLOUD);
+      startThread =
+          Thread.ofVirtual().name("cluster-start").start(cloud ? () -> open(guardian) : this::join);
     }
+  }
 
-    /**
-     * Returns the current view, which is the trusted state derived from the node's records. Must
-     * not be called before the first {@link #update}.
-     */
-    private View currentView() {
-        return Objects.requireNonNull(latest);
+  /** Removes rejected nodes from the Akka cluster, and ends their connections even if idle. */
+  private void disconnect(AkkaClusterManager running, Set<IpAddress> rejected) {
+    if (rejected.isEmpty()) {
+      return;
     }
+    running.down(rejected);
+    Thread.ofVirtual()
+        .name("disconnect")
+        .start(() -> {
+          try {
+            aborter().abortAll(rejected);
+          } catch (IOException failed) {
+            LOG.info(
+                "the idle connections of revoked nodes remain until their next use: {}",
+                failed.getMessage());
+          }
+        });
+  }
 
-    private String handleRemoteQuery(IpAddress sender, String line) {
-        return line.startsWith(CertificateRenewal.PREFIX)
-                ? certificate.install(line)
-                : diagnostics.answerRemote(sender, line);
+  /** Closes the connections that rebooted peers have left behind, at most once per timeout. */
+  private void closeDeadConnections() {
+    long now = MonotonicClock.nowMillis();
+    long last = sweptAt.get();
+    if (now - last < DEAD_CONNECTION_AGE.toMillis() || !sweptAt.compareAndSet(last, now)) {
+      return;
     }
+    Thread.ofVirtual()
+        .name("close-dead-connections")
+        .start(() -> {
+          try {
+            aborter().abortIdleInbound(identity.grant().fabricAddress(), DEAD_CONNECTION_AGE);
+          } catch (IOException failed) {
+            LOG.info("failed to close dead connections: {}", failed.getMessage());
+          }
+        });
+  }
 
-    private CompletionStage<String> deliver(IpAddress node, String renewal) {
-        return node.equals(identity.grant().fabricAddress())
-                ? CompletableFuture.completedStage(certificate.install(renewal))
-                : queryNode(node, renewal, TIMEOUT);
+  private StalledConnectionAborter aborter() {
+    return new StalledConnectionAborter(new CommandRunner(List.of()), settings.clusterPort());
+  }
+
+  private void updateSeeds(AkkaClusterManager running, View view) {
+    var current = view.nodeGrant(identity.subject());
+    var own = current == null ? identity.grant() : current;
+    running.update(
+        (own.isEdge() ? view.grants() : view.cloudGrants())
+            .values().stream()
+                .map(grant -> grant.payload())
+                .filter(grant -> AkkaClusterSettings.shareCluster(own, grant))
+                .map(NodeGrant::fabricAddress)
+                .toList());
+    if (current != null) {
+      if (own.isEdge() && site != null && !site.equals(own.site())) {
+        running.kill(); // The restarted actor system joins the cluster of the new site.
+      }
+      site = own.site();
     }
+  }
 
-    /**
-     * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka
-     * reconnects immediately. Does not block.
-     */
-    void reconnect(Set<Subject> peers) {
-        var view = latest;
-        if (view == null || clusterManager == null) {
-            return;
+  private void join() {
+    joinGate.await();
+    synchronized (this) {
+      if (!closed) {
+        component = new RemoteQueryService(this::handleRemoteQuery);
+        start(component);
+      }
+    }
+  }
+
+  /** Opens the authority, retrying with backoff until its journal is available. */
+  private void open(ActorRef<NodeGuardian.Message> guardian) {
+    var provider = NodeAuthority.Provider.find().orElse(null);
+    if (provider == null) {
+      LOG.error(
+          "this cloud node was started with an edge node's class path,"
+              + " which lacks the authority: run 'selvedge node install' again"
+              + " and restart the node");
+      return;
+    }
+    var backoff = BACKOFF;
+    var lastError = "";
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        startWithAuthority(provider.open(settings, host(guardian)));
+        return;
+      } catch (IOException | RuntimeException failed) {
+        var message = String.valueOf(failed.getMessage());
+        if (!message.equals(lastError)) {
+          LOG.error(
+              "cannot start the authority and the Akka cluster on this node yet: {}", message);
+          lastError = message;
         }
-        closeDeadConnections();
-        var addresses =
-                peers.stream()
-                        .map(view::grant)
-                        .filter(Objects::nonNull)
-                        .map(grant -> grant.payload().fabricAddress())
-                        .collect(Collectors.toSet());
-        Thread.ofVirtual()
-                .name("reconnect")
-                .start(() -> {
-                    try {
-                        aborter().abort(addresses);
-                    } catch (IOException failed) {
-                        LOG.info(
-                                "failed to reset stalled connections to {}, so"
-                                        + " reconnecting may take up to two minutes: {}",
-                                addresses,
-                                failed.getMessage());
-                    }
-                });
+        LockSupport.parkNanos(backoff.pause().toNanos());
+        backoff = backoff.doubled();
+      }
     }
+  }
 
-    /** Returns the Akka cluster manager, or null if the cluster has not started yet. */
-    @Nullable AkkaClusterManager clusterManager() {
-        return clusterManager;
-    }
+  private NodeAuthority.AuthorityDependencies host(ActorRef<NodeGuardian.Message> guardian) {
+    return new NodeAuthority.AuthorityDependencies(
+        identity,
+        this::currentView,
+        statusRegistry::serviceInputs,
+        statusRegistry.problems(),
+        this::deliver,
+        this::lastSeen,
+        diagnostics::answer,
+        writer -> {
+          var answer = new CompletableFuture<List<SignedRecord>>();
+          guardian.tell(new NodeGuardian.GetRecords(writer, answer));
+          return answer;
+        },
+        records ->
+            guardian.tell(
+                new NodeGuardian.InputReceived(new NodeInput.AuthorityRecordsPublished(records))));
+  }
 
-    /**
-     * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects
-     * reports until the journal is open.
-     */
-    @Nullable ReportSink reports() {
-        return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
-    }
-
-    private CompletionStage<ReportAck> submitReport(Subject node, ReportMessage.FromNode message) {
-        var open = authority;
-        if (open == null) {
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException("the authority's journal is not open yet"));
+  private Map<String, Instant> lastSeen() {
+    var now = Instant.now();
+    var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
+    var state = statusRegistry.viewAndPlan();
+    if (state != null) {
+      var plan = state.plan();
+      var unprobed =
+          identity.grant().isConnector() ? plan.assignment().unassigned() : state.view().grants();
+      for (var node : unprobed.keySet()) {
+        var grant = state.view().nodeGrant(node);
+        var replied = grant == null ? null : replies.lastSeen(grant.fabricAddress(), now);
+        if (grant != null && replied != null) {
+          lastSeen.putIfAbsent(grant.name(), replied);
         }
-        return hasGossipBacklog() && overloaded.getAsBoolean()
-                ? CompletableFuture.failedFuture(
-                        new IllegalStateException(
-                                "the host is overloaded, and the gossip backlog has"
-                                        + " priority over reports"))
-                : open.reports().submit(node, message);
+      }
     }
+    lastSeen.put(identity.grant().name(), now);
+    return lastSeen;
+  }
 
-    private boolean hasGossipBacklog() {
-        var gossip = statusRegistry.backlogs().get("gossip");
-        return gossip != null && gossip.isLong();
+  private synchronized void startWithAuthority(NodeAuthority opened) {
+    if (closed) {
+      opened.close();
+    } else {
+      authority = opened;
+      statusRegistry.setIntentSource(opened::intentSource);
+      statusRegistry.setIntent(opened::intent);
+      statusRegistry.setOfflineEdges(opened::offlineEdges);
+      component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
+      start(component);
     }
+  }
 
-    /**
-     * Applies a new view (the trusted state derived from the node's records) by updating the Akka
-     * seed nodes. The first call starts the Akka cluster member in the background. Never waits for
-     * the authority's journal.
-     */
-    synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
-        var before = latest;
-        latest = view;
-        var running = clusterManager;
-        if (running != null) {
-            updateSeeds(running, view);
-            closeDeadConnections();
-            // A node that is revoked itself must not remove the other members.
-            if (before != null && view.grant(identity.subject()) != null) {
-                disconnect(running, view.rejectedSince(before, identity.grant()));
-            }
-        } else if (component != null) {
-            start(component); // Retry, because the TLS key could not be read earlier.
-        } else if (startThread == null) {
-            boolean cloud = identity.grant().roles().contains(Role.CLOUD);
-            startThread =
-                    Thread.ofVirtual()
-                            .name("cluster-start")
-                            .start(cloud ? () -> open(guardian) : this::join);
-        }
+  private void start(AkkaClusterComponent component) {
+    try {
+      var stores = TlsStores.in(settings.enrollment());
+      var started =
+          AkkaClusterManager.start(
+              new AkkaClusterSettings(
+                  identity.grant().fabricAddress(),
+                  settings.clusterPort(),
+                  identity.grant().hasAuthority(),
+                  stores,
+                  new TlsPeerCheck((address, key) ->
+                      currentView().acceptsTlsPeer(identity.grant(), address, key))),
+              AkkaClusterTimings.defaults(),
+              component);
+      clusterManager = started;
+      statusRegistry.registerQueue(
+          "cluster-mailboxes",
+          () -> new QueueStats(started.mailboxes().queued(), started.mailboxes().dropped()));
+      if (latest != null) {
+        updateSeeds(started, latest);
+      }
+    } catch (IOException unreadable) {
+      LOG.error(
+          "failed to start the Akka cluster because the TLS stores cannot be"
+              + " read: enroll the node again",
+          unreadable);
     }
+  }
 
-    /** Removes rejected nodes from the Akka cluster, and ends their connections even if idle. */
-    private void disconnect(AkkaClusterManager running, Set<IpAddress> rejected) {
-        if (rejected.isEmpty()) {
-            return;
-        }
-        running.down(rejected);
-        Thread.ofVirtual()
-                .name("disconnect")
-                .start(() -> {
-                    try {
-                        aborter().abortAll(rejected);
-                    } catch (IOException failed) {
-                        LOG.info(
-                                "the idle connections of revoked nodes remain until their next use: {}",
-                                failed.getMessage());
-                    }
-                });
-    }
+  private CompletionStage<String> queryNode(IpAddress node, String query, Duration timeout) {
+    var running = clusterManager;
+    return running == null
+        ? CompletableFuture.failedStage(
+            new IllegalStateException(
+                "the local node has not started its Akka cluster member yet; try"
+                    + " again shortly"))
+        : running
+            .query(node, query, timeout)
+            .whenComplete((_, failure) -> recordReply(node, failure == null));
+  }
 
-    /** Closes the connections that rebooted peers have left behind, at most once per timeout. */
-    private void closeDeadConnections() {
-        long now = MonotonicClock.nowMillis();
-        long last = sweptAt.get();
-        if (now - last < DEAD_CONNECTION_AGE.toMillis() || !sweptAt.compareAndSet(last, now)) {
-            return;
-        }
-        Thread.ofVirtual()
-                .name("close-dead-connections")
-                .start(() -> {
-                    try {
-                        aborter()
-                                .abortIdleInbound(
-                                        identity.grant().fabricAddress(), DEAD_CONNECTION_AGE);
-                    } catch (IOException failed) {
-                        LOG.info("failed to close dead connections: {}", failed.getMessage());
-                    }
-                });
+  private void recordReply(IpAddress node, boolean replied) {
+    if (identity.grant().hasAuthority()) {
+      replies.record(node, replied, Instant.now());
     }
+  }
 
-    private StalledConnectionAborter aborter() {
-        return new StalledConnectionAborter(new CommandRunner(List.of()), settings.clusterPort());
-    }
+  private Optional<String> absenceReason(String name) {
+    var open = authority;
+    return open == null ? Optional.empty() : open.absenceReason(name);
+  }
 
-    private void updateSeeds(AkkaClusterManager running, View view) {
-        var current = view.nodeGrant(identity.subject());
-        var own = current == null ? identity.grant() : current;
-        running.update(
-                (own.isEdge() ? view.grants() : view.cloudGrants())
-                        .values().stream()
-                                .map(grant -> grant.payload())
-                                .filter(grant -> AkkaClusterSettings.shareCluster(own, grant))
-                                .map(NodeGrant::fabricAddress)
-                                .toList());
-        if (current != null) {
-            if (own.isEdge() && site != null && !site.equals(own.site())) {
-                running.kill(); // The restarted actor system joins the cluster of the new site.
-            }
-            site = own.site();
-        }
+  /** Returns the results for nodes that are not queried, which count as their replies. */
+  private Map<String, NodeCheckResult> reportedHealth() {
+    var open = authority;
+    var reported = open == null ? Map.<String, NodeCheckResult>of() : open.reportedHealth();
+    for (var grant : currentView().grants().values()) {
+      var result = reported.get(grant.payload().name());
+      if (result != null) {
+        recordReply(grant.payload().fabricAddress(), result.responded());
+      }
     }
+    return reported;
+  }
 
-    private void join() {
-        joinGate.await();
-        synchronized (this) {
-            if (!closed) {
-                component = new RemoteQueryService(this::handleRemoteQuery);
-                start(component);
-            }
-        }
-    }
+  private List<Problem> problems() {
+    var open = authority;
+    return open == null ? List.of() : open.problems();
+  }
 
-    /** Opens the authority, retrying with backoff until its journal is available. */
-    private void open(ActorRef<NodeGuardian.Message> guardian) {
-        var provider = NodeAuthority.Provider.find().orElse(null);
-        if (provider == null) {
-            LOG.error(
-                    "this cloud node was started with an edge node's class path,"
-                            + " which lacks the authority: run 'selvedge node install' again"
-                            + " and restart the node");
-            return;
-        }
-        var backoff = BACKOFF;
-        var lastError = "";
-        while (!Thread.currentThread().isInterrupted()) {
-            try {
-                startWithAuthority(provider.open(settings, host(guardian)));
-                return;
-            } catch (IOException | RuntimeException failed) {
-                var message = String.valueOf(failed.getMessage());
-                if (!message.equals(lastError)) {
-                    LOG.error(
-                            "cannot start the authority and the Akka cluster on this node yet: {}",
-                            message);
-                    lastError = message;
-                }
-                LockSupport.parkNanos(backoff.pause().toNanos());
-                backoff = backoff.doubled();
-            }
-        }
-    }
+  /** Returns the service that answers diagnostic queries involving several nodes. */
+  DiagnosticsService diagnostics() {
+    return diagnostics;
+  }
 
-    private NodeAuthority.AuthorityDependencies host(ActorRef<NodeGuardian.Message> guardian) {
-        return new NodeAuthority.AuthorityDependencies(
-                identity,
-                this::currentView,
-                statusRegistry::serviceInputs,
-                statusRegistry.problems(),
-                this::deliver,
-                this::lastSeen,
-                diagnostics::answer,
-                writer -> {
-                    var answer = new CompletableFuture<List<SignedRecord>>();
-                    guardian.tell(new NodeGuardian.GetRecords(writer, answer));
-                    return answer;
-                },
-                records ->
-                        guardian.tell(
-                                new NodeGuardian.InputReceived(
-                                        new NodeInput.AuthorityRecordsPublished(records))));
+  /** Passes a request line to the authority's API and returns the JSON response. */
+  String queryAuthority(String line) {
+    var open = authority;
+    if (open != null) {
+      return open.answer(line);
     }
+    return identity.grant().roles().contains(Role.CLOUD)
+        ? "{\"status\":503,\"body\":{\"problem\":\"the authority's journal is not open yet: try"
+            + " again shortly, or check the node's log\"}}"
+        : "{\"error\":\"this node does not run the authority\"}";
+  }
 
-    private Map<String, Instant> lastSeen() {
-        var now = Instant.now();
-        var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
-        var state = statusRegistry.viewAndPlan();
-        if (state != null) {
-            var plan = state.plan();
-            var unprobed =
-                    identity.grant().isConnector()
-                            ? plan.assignment().unassigned()
-                            : state.view().grants();
-            for (var node : unprobed.keySet()) {
-                var grant = state.view().nodeGrant(node);
-                var replied = grant == null ? null : replies.lastSeen(grant.fabricAddress(), now);
-                if (grant != null && replied != null) {
-                    lastSeen.putIfAbsent(grant.name(), replied);
-                }
-            }
-        }
-        lastSeen.put(identity.grant().name(), now);
-        return lastSeen;
+  /**
+   * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster
+   * has not started yet.
+   */
+  boolean restart() {
+    var running = clusterManager;
+    if (running != null) {
+      running.kill();
     }
+    return running != null;
+  }
 
-    private synchronized void startWithAuthority(NodeAuthority opened) {
-        if (closed) {
-            opened.close();
-        } else {
-            authority = opened;
-            statusRegistry.setIntentSource(opened::intentSource);
-            statusRegistry.setIntent(opened::intent);
-            statusRegistry.setOfflineEdges(opened::offlineEdges);
-            component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
-            start(component);
-        }
+  @Override
+  public synchronized void close() {
+    closed = true;
+    var running = clusterManager;
+    if (running != null) {
+      running.close();
     }
-
-    private void start(AkkaClusterComponent component) {
-        try {
-            var stores = TlsStores.in(settings.enrollment());
-            var started =
-                    AkkaClusterManager.start(
-                            new AkkaClusterSettings(
-                                    identity.grant().fabricAddress(),
-                                    settings.clusterPort(),
-                                    identity.grant().hasAuthority(),
-                                    stores,
-                                    new TlsPeerCheck((address, key) ->
-                                            currentView()
-                                                    .acceptsTlsPeer(
-                                                            identity.grant(), address, key))),
-                            AkkaClusterTimings.defaults(),
-                            component);
-            clusterManager = started;
-            statusRegistry.registerQueue(
-                    "cluster-mailboxes",
-                    () ->
-                            new QueueStats(
-                                    started.mailboxes().queued(), started.mailboxes().dropped()));
-            if (latest != null) {
-                updateSeeds(started, latest);
-            }
-        } catch (IOException unreadable) {
-            LOG.error(
-                    "failed to start the Akka cluster because the TLS stores cannot be"
-                            + " read: enroll the node again",
-                    unreadable);
-        }
+    if (startThread != null) {
+      startThread.interrupt();
     }
-
-    private CompletionStage<String> queryNode(IpAddress node, String query, Duration timeout) {
-        var running = clusterManager;
-        return running == null
-                ? CompletableFuture.failedStage(
-                        new IllegalStateException(
-                                "the local node has not started its Akka cluster member yet; try"
-                                        + " again shortly"))
-                : running.query(node, query, timeout)
-                        .whenComplete((_, failure) -> recordReply(node, failure == null));
+    var open = authority;
+    if (open != null) {
+      long until = System.nanoTime() + SHUTDOWN_TIMEOUT.toNanos();
+      while (running != null && !running.uptime().isZero() && System.nanoTime() - until < 0) {
+        LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+      }
+      open.close();
     }
-
-    private void recordReply(IpAddress node, boolean replied) {
-        if (identity.grant().hasAuthority()) {
-            replies.record(node, replied, Instant.now());
-        }
-    }
-
-    private Optional<String> absenceReason(String name) {
-        var open = authority;
-        return open == null ? Optional.empty() : open.absenceReason(name);
-    }
-
-    /** Returns the results for nodes that are not queried, which count as their replies. */
-    private Map<String, NodeCheckResult> reportedHealth() {
-        var open = authority;
-        var reported = open == null ? Map.<String, NodeCheckResult>of() : open.reportedHealth();
-        for (var grant : currentView().grants().values()) {
-            var result = reported.get(grant.payload().name());
-            if (result != null) {
-                recordReply(grant.payload().fabricAddress(), result.responded());
-            }
-        }
-        return reported;
-    }
-
-    private List<Problem> problems() {
-        var open = authority;
-        return open == null ? List.of() : open.problems();
-    }
-
-    /** Returns the service that answers diagnostic queries involving several nodes. */
-    DiagnosticsService diagnostics() {
-        return diagnostics;
-    }
-
-    /** Passes a request line to the authority's API and returns the JSON response. */
-    String queryAuthority(String line) {
-        var open = authority;
-        if (open != null) {
-            return open.answer(line);
-        }
-        return identity.grant().roles().contains(Role.CLOUD)
-                ? "{\"status\":503,\"body\":{\"problem\":\"the authority's journal is not open yet: try again shortly, or check the node's log\"}}"
-                : "{\"error\":\"this node does not run the authority\"}";
-    }
-
-    /**
-     * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster
-     * has not started yet.
-     */
-    boolean restart() {
-        var running = clusterManager;
-        if (running != null) {
-            running.kill();
-        }
-        return running != null;
-    }
-
-    @Override
-    public synchronized void close() {
-        closed = true;
-        var running = clusterManager;
-        if (running != null) {
-            running.close();
-        }
-        if (startThread != null) {
-            startThread.interrupt();
-        }
-        var open = authority;
-        if (open != null) {
-            long until = System.nanoTime() + SHUTDOWN_TIMEOUT.toNanos();
-            while (running != null && !running.uptime().isZero() && System.nanoTime() - until < 0) {
-                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-            }
-            open.close();
-        }
-    }
+  }
 }

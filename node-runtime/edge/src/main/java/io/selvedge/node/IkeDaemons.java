@@ -38,136 +38,130 @@ import org.jspecify.annotations.Nullable;
  * route. The last two start only when the node has such a tunnel to establish.
  */
 record IkeDaemons(
-        CharonSupervisor relay,
-        @Nullable OnDemandCharon direct,
-        @Nullable OnDemandCharon endToEnd,
-        SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
-        LocalIkeKeyPair key) {
-    /**
-     * Creates the daemons that the node's role requires.
-     *
-     * @param onRepair receives the reason whenever a daemon is replaced or its state is repaired;
-     *     may be called on any thread
-     */
-    static IkeDaemons of(NodeSettings settings, NodeIdentity identity, Consumer<String> onRepair)
-            throws IOException {
-        var esp = EspBackend.parse(settings.backend());
-        var key = LocalIkeKeyPair.read(identity.ikeKeyFile(), identity.grant().ikeKey());
-        if (identity.grant().isConnector()) {
-            var main =
-                    new CharonSupervisor(
-                            CharonSettings.connector(settings.dataDir(), settings.charon()),
-                            esp,
-                            null,
-                            onRepair);
-            var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
-            var last = main;
-            var workerEsp =
-                    (esp == EspBackend.AUTO && main.esp().isInDaemon())
-                            ? EspBackend.USERSPACE
-                            : esp;
-            for (var worker : IkeWorkerDaemon.ALL) {
-                last =
-                        new CharonSupervisor(
-                                CharonSettings.worker(
-                                        settings.dataDir(), settings.charon(), worker),
-                                workerEsp,
-                                last,
-                                onRepair);
-                workers.put(worker, last);
-            }
-            return new IkeDaemons(main, null, null, workers, key);
-        }
-        var first = CharonSettings.relay(settings.dataDir(), settings.charon());
-        var relay = new CharonSupervisor(first, esp, null, onRepair);
-        var second = CharonSettings.direct(settings.dataDir(), settings.charon());
-        var direct = new OnDemandCharon(new CharonSupervisor(second, esp, relay, onRepair), key);
-        var third = CharonSettings.endToEnd(settings.dataDir(), settings.charon());
-        var endToEnd = new OnDemandCharon(new CharonSupervisor(third, esp, relay, onRepair), key);
-        return new IkeDaemons(relay, direct, endToEnd, new LinkedHashMap<>(), key);
+    CharonSupervisor relay,
+    @Nullable OnDemandCharon direct,
+    @Nullable OnDemandCharon endToEnd,
+    SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
+    LocalIkeKeyPair key) {
+  /**
+   * Creates the daemons that the node's role requires.
+   *
+   * @param onRepair receives the reason whenever a daemon is replaced or its state is repaired; may
+   *     be called on any thread
+   */
+  static IkeDaemons of(NodeSettings settings, NodeIdentity identity, Consumer<String> onRepair)
+      throws IOException {
+    var esp = EspBackend.parse(settings.backend());
+    var key = LocalIkeKeyPair.read(identity.ikeKeyFile(), identity.grant().ikeKey());
+    if (identity.grant().isConnector()) {
+      var main =
+          new CharonSupervisor(
+              CharonSettings.connector(settings.dataDir(), settings.charon()), esp, null, onRepair);
+      var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
+      var last = main;
+      var workerEsp =
+          (esp == EspBackend.AUTO && main.esp().isInDaemon()) ? EspBackend.USERSPACE : esp;
+      for (var worker : IkeWorkerDaemon.ALL) {
+        last =
+            new CharonSupervisor(
+                CharonSettings.worker(settings.dataDir(), settings.charon(), worker),
+                workerEsp,
+                last,
+                onRepair);
+        workers.put(worker, last);
+      }
+      return new IkeDaemons(main, null, null, workers, key);
     }
+    var first = CharonSettings.relay(settings.dataDir(), settings.charon());
+    var relay = new CharonSupervisor(first, esp, null, onRepair);
+    var second = CharonSettings.direct(settings.dataDir(), settings.charon());
+    var direct = new OnDemandCharon(new CharonSupervisor(second, esp, relay, onRepair), key);
+    var third = CharonSettings.endToEnd(settings.dataDir(), settings.charon());
+    var endToEnd = new OnDemandCharon(new CharonSupervisor(third, esp, relay, onRepair), key);
+    return new IkeDaemons(relay, direct, endToEnd, new LinkedHashMap<>(), key);
+  }
 
-    void watch(KernelMonitor kernel) {
-        var all =
-                new ArrayList<>(
-                        direct == null || endToEnd == null
-                                ? workers.values()
-                                : List.of(direct.daemon(), endToEnd.daemon()));
-        all.add(relay);
-        for (var daemon : all) {
-            kernel.onRouteLoss(daemon.routing().table(), daemon.routing()::requestCheck);
-        }
+  void watch(KernelMonitor kernel) {
+    var all =
+        new ArrayList<>(
+            direct == null || endToEnd == null
+                ? workers.values()
+                : List.of(direct.daemon(), endToEnd.daemon()));
+    all.add(relay);
+    for (var daemon : all) {
+      kernel.onRouteLoss(daemon.routing().table(), daemon.routing()::requestCheck);
     }
+  }
 
-    /**
-     * Returns a new client for the daemon that handles the tunnels between nodes and connectors.
-     * Each actor needs its own client.
-     */
-    IpsecBackend relayBackend() {
-        return workers.isEmpty()
-                ? new CharonIpsec(relay, List.of(key))
-                : new ConnectorIpsecBackend(relay, workers, key);
-    }
+  /**
+   * Returns a new client for the daemon that handles the tunnels between nodes and connectors. Each
+   * actor needs its own client.
+   */
+  IpsecBackend relayBackend() {
+    return workers.isEmpty()
+        ? new CharonIpsec(relay, List.of(key))
+        : new ConnectorIpsecBackend(relay, workers, key);
+  }
 
-    /**
-     * Returns one reconcile stage for each of a connector's worker IKE daemons.
-     *
-     * @param onReconnect called when a worker responds again, in which case it may have lost its
-     *     configuration
-     */
-    List<ReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
-        return workers.entrySet().stream()
-                .map(each ->
-                        ReconcileStage.dependent(
-                                "ipsec-worker-" + each.getKey().number(),
-                                new IkeWorkerIpsecBackend(
-                                        each.getValue(),
-                                        workers.lastEntry().getValue(),
-                                        key,
-                                        opened -> opened.onReconnect(onReconnect)),
-                                each.getKey()::resources))
-                .toList();
-    }
+  /**
+   * Returns one reconcile stage for each of a connector's worker IKE daemons.
+   *
+   * @param onReconnect called when a worker responds again, in which case it may have lost its
+   *     configuration
+   */
+  List<ReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
+    return workers.entrySet().stream()
+        .map(each ->
+            ReconcileStage.dependent(
+                "ipsec-worker-" + each.getKey().number(),
+                new IkeWorkerIpsecBackend(
+                    each.getValue(),
+                    workers.lastEntry().getValue(),
+                    key,
+                    opened -> opened.onReconnect(onReconnect)),
+                each.getKey()::resources))
+        .toList();
+  }
 
-    /** Like {@link #workerStages}, for the daemons that start on demand. */
-    List<ReconcileStage<IpsecResource>> onDemandStages(Runnable onReconnect) {
-        return direct == null || endToEnd == null
-                ? List.of()
-                : List.of(
-                        stage("ipsec-direct", direct, Plan::direct, onReconnect),
-                        stage("ipsec-end-to-end", endToEnd, Plan::endToEnd, onReconnect));
-    }
+  /** Like {@link #workerStages}, for the daemons that start on demand. */
+  List<ReconcileStage<IpsecResource>> onDemandStages(Runnable onReconnect) {
+    return direct == null || endToEnd == null
+        ? List.of()
+        : List.of(
+            stage("ipsec-direct", direct, Plan::direct, onReconnect),
+            stage("ipsec-end-to-end", endToEnd, Plan::endToEnd, onReconnect));
+  }
 
-    private static ReconcileStage<IpsecResource> stage(
-            String name,
-            OnDemandCharon daemon,
-            Function<Plan, SortedMap<String, PlannedResource<IpsecResource>>> planned,
-            Runnable onReconnect) {
-        var client = daemon.newClient();
-        client.onReconnect(onReconnect);
-        return ReconcileStage.dependent(name, client, planned.andThen(daemon::required));
-    }
+  private static ReconcileStage<IpsecResource> stage(
+      String name,
+      OnDemandCharon daemon,
+      Function<Plan, SortedMap<String, PlannedResource<IpsecResource>>> planned,
+      Runnable onReconnect) {
+    var client = daemon.newClient();
+    client.onReconnect(onReconnect);
+    return ReconcileStage.dependent(name, client, planned.andThen(daemon::required));
+  }
 
-    /**
-     * Returns the workers' tunnel interfaces if a previous agent process installed any worker, and
-     * an empty list otherwise.
-     */
-    List<String> workerDevices() {
-        return workers.values().stream().anyMatch(CharonSupervisor::isInstalled)
-                ? IkeWorkerDaemon.DEVICES
-                : List.of();
-    }
+  /**
+   * Returns the workers' tunnel interfaces if a previous agent process installed any worker, and an
+   * empty list otherwise.
+   */
+  List<String> workerDevices() {
+    return workers.values().stream().anyMatch(CharonSupervisor::isInstalled)
+        ? IkeWorkerDaemon.DEVICES
+        : List.of();
+  }
 
-    /**
-     * Returns a new client for the daemon that handles direct tunnels to peers. Returns null on a
-     * connector, which has no such daemon.
-     */
-    @Nullable IpsecBackend directBackend() {
-        return direct == null ? null : direct.newClient();
-    }
+  /**
+   * Returns a new client for the daemon that handles direct tunnels to peers. Returns null on a
+   * connector, which has no such daemon.
+   */
+  @Nullable IpsecBackend directBackend() {
+    return direct == null ? null : direct.newClient();
+  }
 
-    /** Like {@link #directBackend}, for end-to-end tunnels. */
-    @Nullable IpsecBackend endToEndBackend() {
-        return endToEnd == null ? null : endToEnd.newClient();
-    }
+  /** Like {@link #directBackend}, for end-to-end tunnels. */
+  @Nullable IpsecBackend endToEndBackend() {
+    return endToEnd == null ? null : endToEnd.newClient();
+  }
 }

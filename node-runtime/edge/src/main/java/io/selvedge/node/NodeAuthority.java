@@ -35,95 +35,95 @@ import org.jspecify.annotations.Nullable;
  * found on the class path: edge nodes have no {@link Provider} and none of its dependencies.
  */
 public interface NodeAuthority extends AutoCloseable {
-    /** Returns the authority's component, which runs in this node's Akka cluster member. */
-    AkkaClusterComponent component();
+  /** Returns the authority's component, which runs in this node's Akka cluster member. */
+  AkkaClusterComponent component();
 
-    /** Returns the sink for node reports, which works while the Akka cluster member is running. */
-    ReportSink reports();
+  /** Returns the sink for node reports, which works while the Akka cluster member is running. */
+  ReportSink reports();
 
-    /** Answers a request line for the authority's API. May block on the database. */
-    String answer(String line);
+  /** Answers a request line for the authority's API. May block on the database. */
+  String answer(String line);
 
+  /**
+   * Returns the reason why the named node is not currently part of the fabric, for use in a "not
+   * found" error. Returns empty if the node is part of the fabric or the authority does not know
+   * the name.
+   */
+  Optional<String> absenceReason(String name);
+
+  /**
+   * Returns one message for each part of the desired state that was not accepted. The list is empty
+   * on nodes that do not read the manifests.
+   */
+  List<Problem> problems();
+
+  /**
+   * Returns the health of each node according to the audit log, by name. Blocks on the database,
+   * and returns an empty map if it is unavailable.
+   */
+  Map<String, NodeCheckResult> reportedHealth();
+
+  /** Returns the recorded outages. Does not block. */
+  OfflineEdges offlineEdges();
+
+  /** Returns the state of the manifest source, or empty if this node reads no manifests. */
+  Optional<StaleIntentReasons> intentSource();
+
+  /** Returns the intent in effect, or null if this node has not read any manifests. */
+  @Nullable Intent intent();
+
+  /** Closes the authority. Must be called after the Akka cluster member has stopped. */
+  @Override
+  void close();
+
+  /**
+   * Delivers a certificate renewal to the node with a given fabric address, which may be the local
+   * node.
+   */
+  @FunctionalInterface
+  interface RenewalSender {
     /**
-     * Returns the reason why the named node is not currently part of the fabric, for use in a "not
-     * found" error. Returns empty if the node is part of the fabric or the authority does not know
-     * the name.
+     * Sends the renewal and returns the node's response. The result fails within seconds if the
+     * node does not respond.
      */
-    Optional<String> absenceReason(String name);
+    CompletionStage<String> deliver(IpAddress node, String renewal);
+  }
 
+  /**
+   * The services that a node provides to the authority that runs on it.
+   *
+   * @param view returns the node's current view; called from many threads
+   * @param services returns the node's Services and exports, or null before it has loaded them
+   * @param lastSeen returns the time of the last reply from each node, by name; called from many
+   *     threads
+   * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
+   * @param records looks up the authority's records that the node agent stores
+   * @param publish receives the records that the local entities publish; does not block
+   */
+  record AuthorityDependencies(
+      NodeIdentity identity,
+      Supplier<View> view,
+      Supplier<@Nullable ServiceDnsSnapshot> services,
+      ActiveProblems problems,
+      RenewalSender renewalSender,
+      Supplier<Map<String, Instant>> lastSeen,
+      Function<DiagnosticsRequest, ApiResponse> diagnostics,
+      RecordLookup records,
+      Consumer<List<SignedRecord>> publish) {}
+
+  /** A factory for the authority, which is found through {@link ServiceLoader}. */
+  interface Provider {
     /**
-     * Returns one message for each part of the desired state that was not accepted. The list is
-     * empty on nodes that do not read the manifests.
-     */
-    List<Problem> problems();
-
-    /**
-     * Returns the health of each node according to the audit log, by name. Blocks on the database,
-     * and returns an empty map if it is unavailable.
-     */
-    Map<String, NodeCheckResult> reportedHealth();
-
-    /** Returns the recorded outages. Does not block. */
-    OfflineEdges offlineEdges();
-
-    /** Returns the state of the manifest source, or empty if this node reads no manifests. */
-    Optional<StaleIntentReasons> intentSource();
-
-    /** Returns the intent in effect, or null if this node has not read any manifests. */
-    @Nullable Intent intent();
-
-    /** Closes the authority. Must be called after the Akka cluster member has stopped. */
-    @Override
-    void close();
-
-    /**
-     * Delivers a certificate renewal to the node with a given fabric address, which may be the
-     * local node.
-     */
-    @FunctionalInterface
-    interface RenewalSender {
-        /**
-         * Sends the renewal and returns the node's response. The result fails within seconds if the
-         * node does not respond.
-         */
-        CompletionStage<String> deliver(IpAddress node, String renewal);
-    }
-
-    /**
-     * The services that a node provides to the authority that runs on it.
+     * Opens this node's part of the authority. Blocks on the database for at most about 10 s.
      *
-     * @param view returns the node's current view; called from many threads
-     * @param services returns the node's Services and exports, or null before it has loaded them
-     * @param lastSeen returns the time of the last reply from each node, by name; called from many
-     *     threads
-     * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
-     * @param records looks up the authority's records that the node agent stores
-     * @param publish receives the records that the local entities publish; does not block
+     * @throws IOException if the authority cannot be opened now; the message describes the fix, and
+     *     a retry may succeed
+     * @throws IllegalArgumentException if a setting is invalid; the message names the setting
      */
-    record AuthorityDependencies(
-            NodeIdentity identity,
-            Supplier<View> view,
-            Supplier<@Nullable ServiceDnsSnapshot> services,
-            ActiveProblems problems,
-            RenewalSender renewalSender,
-            Supplier<Map<String, Instant>> lastSeen,
-            Function<DiagnosticsRequest, ApiResponse> diagnostics,
-            RecordLookup records,
-            Consumer<List<SignedRecord>> publish) {}
+    NodeAuthority open(NodeSettings settings, AuthorityDependencies host) throws IOException;
 
-    /** A factory for the authority, which is found through {@link ServiceLoader}. */
-    interface Provider {
-        /**
-         * Opens this node's part of the authority. Blocks on the database for at most about 10 s.
-         *
-         * @throws IOException if the authority cannot be opened now; the message describes the fix,
-         *     and a retry may succeed
-         * @throws IllegalArgumentException if a setting is invalid; the message names the setting
-         */
-        NodeAuthority open(NodeSettings settings, AuthorityDependencies host) throws IOException;
-
-        static Optional<Provider> find() {
-            return ServiceLoader.load(Provider.class).findFirst();
-        }
+    static Optional<Provider> find() {
+      return ServiceLoader.load(Provider.class).findFirst();
     }
+  }
 }

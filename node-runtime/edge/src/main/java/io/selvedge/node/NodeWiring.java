@@ -74,270 +74,260 @@ import org.jspecify.annotations.Nullable;
  * drivers and adapters are chosen.
  */
 record NodeWiring(
-        NodeSettings settings,
-        NodeIdentity identity,
-        StatusRegistry statusRegistry,
-        DriverOperationCounter ledger,
-        ReportWiring reporting,
-        AkkaClusterStarter cluster,
-        IkeDaemons daemons,
-        @Nullable UplinkController uplinks,
-        KernelMonitor kernel,
-        DnsController dns,
-        ProbeCounts probes,
-        ProbeRateController probeRate,
-        PodTrafficIdleTracker activity,
-        PodWatch pods)
-        implements NodeGuardian.ChildActorFactory {
-    @Override
-    public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
-        return ReplicationActor.create(
-                settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
-    }
+    NodeSettings settings,
+    NodeIdentity identity,
+    StatusRegistry statusRegistry,
+    DriverOperationCounter ledger,
+    ReportWiring reporting,
+    AkkaClusterStarter cluster,
+    IkeDaemons daemons,
+    @Nullable UplinkController uplinks,
+    KernelMonitor kernel,
+    DnsController dns,
+    ProbeCounts probes,
+    ProbeRateController probeRate,
+    PodTrafficIdleTracker activity,
+    PodWatch pods)
+    implements NodeGuardian.ChildActorFactory {
+  @Override
+  public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
+    return ReplicationActor.create(
+        settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
+  }
 
-    @Override
-    public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
-        var commands = new CommandRunner(List.of());
-        var forwarders = settings.hostConfig(identity.grant().roles()).forwardingDevices();
-        forwarders.addAll(daemons.workerDevices());
-        var ip =
-                new IpDriver(
-                        commands,
-                        HostNetworkSettings.sysctls(),
-                        forwarders,
-                        new ProbePodNamespace(commands, settings.probeNamespace()),
-                        kernel::routingRevision);
-        var nft = new NftDriver(commands, kernel::nftablesRevision);
-        var cni =
-                new CniDriver(
-                        settings.cniConfDir(),
-                        settings.cniIpamDir(),
-                        settings.services().cniBinDir(),
-                        settings.services().cniPluginSource(),
-                        () -> PolicyWiring.awaitDecision(statusRegistry));
-        var stages = new ArrayList<ReconcileStage<?>>();
-        stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
-        stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
-        var bootFilter = new BootFilterDriver(settings.dataDir());
-        stages.add(ReconcileStage.dependent("boot-filter", bootFilter, bootFilter::desired));
-        stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
-        stages.add(
-                ReconcileStage.dependent(
-                        "hosts", new HostNatRulesDriver(commands), NodeAddressNatRules::of));
-        Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
-        kernel.onChange(suspectDrift);
-        kernel.onForeignRule(probeRate::startFastMode);
-        stages.addAll(daemons.workerStages(suspectDrift));
-        var relay = daemons.relayBackend();
-        stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
-        relay.onReconnect(suspectDrift);
-        stages.addAll(daemons.onDemandStages(suspectDrift));
-        return ReconcileActor.create(
-                new Reconciler(
-                        stages,
-                        ledger,
-                        statusRegistry.problems(),
-                        statusRegistry.heartbeats(),
-                        InstantSource.system()),
-                statusRegistry,
-                core);
-    }
+  @Override
+  public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
+    var commands = new CommandRunner(List.of());
+    var forwarders = settings.hostConfig(identity.grant().roles()).forwardingDevices();
+    forwarders.addAll(daemons.workerDevices());
+    var ip =
+        new IpDriver(
+            commands,
+            HostNetworkSettings.sysctls(),
+            forwarders,
+            new ProbePodNamespace(commands, settings.probeNamespace()),
+            kernel::routingRevision);
+    var nft = new NftDriver(commands, kernel::nftablesRevision);
+    var cni =
+        new CniDriver(
+            settings.cniConfDir(),
+            settings.cniIpamDir(),
+            settings.services().cniBinDir(),
+            settings.services().cniPluginSource(),
+            () -> PolicyWiring.awaitDecision(statusRegistry));
+    var stages = new ArrayList<ReconcileStage<?>>();
+    stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
+    stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
+    var bootFilter = new BootFilterDriver(settings.dataDir());
+    stages.add(ReconcileStage.dependent("boot-filter", bootFilter, bootFilter::desired));
+    stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
+    stages.add(
+        ReconcileStage.dependent(
+            "hosts", new HostNatRulesDriver(commands), NodeAddressNatRules::of));
+    Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
+    kernel.onChange(suspectDrift);
+    kernel.onForeignRule(probeRate::startFastMode);
+    stages.addAll(daemons.workerStages(suspectDrift));
+    var relay = daemons.relayBackend();
+    stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
+    relay.onReconnect(suspectDrift);
+    stages.addAll(daemons.onDemandStages(suspectDrift));
+    return ReconcileActor.create(
+        new Reconciler(
+            stages,
+            ledger,
+            statusRegistry.problems(),
+            statusRegistry.heartbeats(),
+            InstantSource.system()),
+        statusRegistry,
+        core);
+  }
 
-    @Override
-    public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
-        return PathsActor.create(
-                new PathController.Dependencies(
-                        daemons.relayBackend(),
-                        daemons.directBackend(),
-                        daemons.endToEndBackend(),
-                        new PathRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
-                        ledger,
-                        statusRegistry.flightRecorder(),
-                        identity.grant().isConnector() ? core.andThen(policer()) : core,
-                        probers(Purpose.PATH, probeRate),
-                        probers(
-                                Purpose.CONNECTOR,
-                                new ProbeRateController(
-                                        MonotonicClock::nowMillis, () -> false, activity)),
-                        kind ->
-                                probers(
-                                        kind == RemoteClusterProbeKind.SLOW
-                                                ? Purpose.IDLE_CLUSTER
-                                                : Purpose.CLUSTER,
-                                        new ProbeRateController(MonotonicClock::nowMillis)),
-                        UdpIkeProber::new,
-                        reflected ->
-                                new HostNatTraversal(
-                                        settings.stunPort(), reflected, statusRegistry.problems()),
-                        activity,
-                        InstantSource.system()),
-                statusRegistry,
-                Node.PRESSURE::isHigh,
-                MonotonicClock::nowMillis);
-    }
+  @Override
+  public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
+    return PathsActor.create(
+        new PathController.Dependencies(
+            daemons.relayBackend(),
+            daemons.directBackend(),
+            daemons.endToEndBackend(),
+            new PathRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
+            ledger,
+            statusRegistry.flightRecorder(),
+            identity.grant().isConnector() ? core.andThen(policer()) : core,
+            probers(Purpose.PATH, probeRate),
+            probers(
+                Purpose.CONNECTOR,
+                new ProbeRateController(MonotonicClock::nowMillis, () -> false, activity)),
+            kind ->
+                probers(
+                    kind == RemoteClusterProbeKind.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER,
+                    new ProbeRateController(MonotonicClock::nowMillis)),
+            UdpIkeProber::new,
+            reflected ->
+                new HostNatTraversal(settings.stunPort(), reflected, statusRegistry.problems()),
+            activity,
+            InstantSource.system()),
+        statusRegistry,
+        Node.PRESSURE::isHigh,
+        MonotonicClock::nowMillis);
+  }
 
-    private PathController.ProberFactory probers(Purpose use, ProbeRateController rate) {
-        return (source, tos, listener) ->
+  private PathController.ProberFactory probers(Purpose use, ProbeRateController rate) {
+    return (source, tos, listener) ->
+        new IcmpProber(
+            new SocketPinger(new CommandRunner(List.of())),
+            source,
+            tos,
+            use,
+            probes.counting(Purpose.PATH, listener),
+            rate);
+  }
+
+  @Override
+  public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
+    var host = new CommandRunner(List.of());
+    if (identity.grant().isConnector()) {
+      armAlarm(
+          NftQuotaTrafficAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
+    } else if (identity.grant().isEdge()) {
+      activity.monitoredIf(armAlarm(NftQuotaTrafficAlarm.TRAFFIC, activity::record)::isInstalled);
+    }
+    return HealthActor.create(
+        new HealthActor.Dependencies(
+            host,
+            new ProbePodNamespace(host, settings.probeNamespace()).inside(),
+            (where, source, near, listener) ->
                 new IcmpProber(
-                        new SocketPinger(new CommandRunner(List.of())),
-                        source,
-                        tos,
-                        use,
-                        probes.counting(Purpose.PATH, listener),
-                        rate);
-    }
+                    new SocketPinger(where),
+                    source,
+                    0,
+                    near ? Purpose.IN_CLOUD : Purpose.HEALTH,
+                    probes.counting(Purpose.HEALTH, listener),
+                    near ? new ProbeRateController(MonotonicClock::nowMillis) : probeRate),
+            UdpIkeProber::new,
+            kernel::onForeignRule,
+            listener -> armAlarm(NftQuotaTrafficAlarm.UNANSWERED, listener),
+            probeRate::startFastMode,
+            Node.PRESSURE::isHigh,
+            activity::isIdle,
+            hostChecks(host),
+            core.andThen(new PeerRecoveryListener(cluster::reconnect)),
+            statusRegistry));
+  }
 
-    @Override
-    public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
-        var host = new CommandRunner(List.of());
-        if (identity.grant().isConnector()) {
-            armAlarm(
-                    NftQuotaTrafficAlarm.UNRELAYED,
-                    new RelayDropTracer(host, statusRegistry.problems()));
-        } else if (identity.grant().isEdge()) {
-            activity.monitoredIf(
-                    armAlarm(NftQuotaTrafficAlarm.TRAFFIC, activity::record)::isInstalled);
-        }
-        return HealthActor.create(
-                new HealthActor.Dependencies(
-                        host,
-                        new ProbePodNamespace(host, settings.probeNamespace()).inside(),
-                        (where, source, near, listener) ->
-                                new IcmpProber(
-                                        new SocketPinger(where),
-                                        source,
-                                        0,
-                                        near ? Purpose.IN_CLOUD : Purpose.HEALTH,
-                                        probes.counting(Purpose.HEALTH, listener),
-                                        near
-                                                ? new ProbeRateController(MonotonicClock::nowMillis)
-                                                : probeRate),
-                        UdpIkeProber::new,
-                        kernel::onForeignRule,
-                        listener -> armAlarm(NftQuotaTrafficAlarm.UNANSWERED, listener),
-                        probeRate::startFastMode,
-                        Node.PRESSURE::isHigh,
-                        activity::isIdle,
-                        hostChecks(host),
-                        core.andThen(new PeerRecoveryListener(cluster::reconnect)),
-                        statusRegistry));
-    }
+  private HostChecks hostChecks(CommandRunner host) {
+    var services = settings.services();
+    var hostPorts =
+        new HostPortRestorer(
+            host,
+            services.cniResults(),
+            Stream.concat(
+                    Stream.ofNullable(services.cniBinDir()),
+                    Stream.of(Path.of("/opt/cni/bin"), Path.of("/usr/lib/cni")))
+                .toList(),
+            settings.dataDir().resolve("portmap"),
+            settings.hostRoot());
+    kernel.onRuleDeleted(hostPorts::onRuleDeleted);
+    var portConnections = new AtomicLong();
+    kernel.onQuotaDepleted(
+        NftTableName.MONITOR.shortName(),
+        NftBlockedPortRecorder.QUOTA,
+        () -> {
+          portConnections.incrementAndGet();
+          statusRegistry.notifyChange();
+        });
+    return new HostChecks(
+        new HostChecks.Dependencies(
+            host,
+            new ProbePodNamespace(host, settings.probeNamespace()).inside(),
+            kernel::foreignRuleChanges,
+            kernel::changes,
+            portConnections::get,
+            hostPorts,
+            identity.grant().isEdge(),
+            settings,
+            statusRegistry));
+  }
 
-    private HostChecks hostChecks(CommandRunner host) {
-        var services = settings.services();
-        var hostPorts =
-                new HostPortRestorer(
-                        host,
-                        services.cniResults(),
-                        Stream.concat(
-                                        Stream.ofNullable(services.cniBinDir()),
-                                        Stream.of(Path.of("/opt/cni/bin"), Path.of("/usr/lib/cni")))
-                                .toList(),
-                        settings.dataDir().resolve("portmap"),
-                        settings.hostRoot());
-        kernel.onRuleDeleted(hostPorts::onRuleDeleted);
-        var portConnections = new AtomicLong();
-        kernel.onQuotaDepleted(
-                NftTableName.MONITOR.shortName(),
-                NftBlockedPortRecorder.QUOTA,
-                () -> {
-                    portConnections.incrementAndGet();
-                    statusRegistry.notifyChange();
-                });
-        return new HostChecks(
-                new HostChecks.Dependencies(
-                        host,
-                        new ProbePodNamespace(host, settings.probeNamespace()).inside(),
-                        kernel::foreignRuleChanges,
-                        kernel::changes,
-                        portConnections::get,
-                        hostPorts,
-                        identity.grant().isEdge(),
-                        settings,
-                        statusRegistry));
-    }
+  private NftQuotaTrafficAlarm.ArmedAlarm armAlarm(NftQuotaTrafficAlarm alarm, Runnable listener) {
+    var armed =
+        alarm.arm(new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
+    kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), alarm.quota(), armed::fire);
+    kernel.onChange(armed::rearm);
+    return armed;
+  }
 
-    private NftQuotaTrafficAlarm.ArmedAlarm armAlarm(
-            NftQuotaTrafficAlarm alarm, Runnable listener) {
-        var armed =
-                alarm.arm(
-                        new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
-        kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), alarm.quota(), armed::fire);
-        kernel.onChange(armed::rearm);
-        return armed;
-    }
+  @Override
+  public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+    return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns, pods);
+  }
 
-    @Override
-    public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
-        return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns, pods);
-    }
+  @Override
+  public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+    return PolicyActor.create(
+        new PolicyActor.Dependencies(
+            new PolicyWiring(settings, kernel), pods, ledger, statusRegistry, core));
+  }
 
-    @Override
-    public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
-        return PolicyActor.create(
-                new PolicyActor.Dependencies(
-                        new PolicyWiring(settings, kernel), pods, ledger, statusRegistry, core));
-    }
+  private Consumer<NodeInput> policer() {
+    var policer = new TunnelRateLimiter(new CommandRunner(List.of()));
+    return input -> {
+      if (input instanceof NodeInput.PathsObserved(var plan, var observed, _)) {
+        statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);
+        policer.check(() -> observed.relayChildren(plan), MonotonicClock.nowMillis());
+        statusRegistry.publish(new StatusRegistry.ThrottledPeers(policer.throttledNodes()));
+      }
+    };
+  }
 
-    private Consumer<NodeInput> policer() {
-        var policer = new TunnelRateLimiter(new CommandRunner(List.of()));
-        return input -> {
-            if (input instanceof NodeInput.PathsObserved(var plan, var observed, _)) {
-                statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);
-                policer.check(() -> observed.relayChildren(plan), MonotonicClock.nowMillis());
-                statusRegistry.publish(new StatusRegistry.ThrottledPeers(policer.throttledNodes()));
-            }
-        };
-    }
+  @Override
+  public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
+    return reporting.behavior(
+        settings,
+        identity,
+        statusRegistry,
+        core,
+        cluster.reports(),
+        cluster.diagnostics().statistics());
+  }
 
-    @Override
-    public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
-        return reporting.behavior(
-                settings,
-                identity,
-                statusRegistry,
-                core,
-                cluster.reports(),
-                cluster.diagnostics().statistics());
-    }
+  @Override
+  public @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
+    return uplinks == null ? null : UplinksActor.create(uplinks, core);
+  }
 
-    @Override
-    public @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
-        return uplinks == null ? null : UplinksActor.create(uplinks, core);
-    }
+  @Override
+  public ChangeLatencyTracker changes() {
+    return statusRegistry.changeLatencies();
+  }
 
-    @Override
-    public ChangeLatencyTracker changes() {
-        return statusRegistry.changeLatencies();
-    }
+  @Override
+  public void onPlanFailure(@Nullable RuntimeException cause) {
+    faults().checkPlan(cause);
+  }
 
-    @Override
-    public void onPlanFailure(@Nullable RuntimeException cause) {
-        faults().checkPlan(cause);
-    }
+  @Override
+  public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {
+    faults().checkUnderlay(prefixes);
+  }
 
-    @Override
-    public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {
-        faults().checkUnderlay(prefixes);
-    }
+  private PlanningFaultReporter faults() {
+    return new PlanningFaultReporter(statusRegistry.problems());
+  }
 
-    private PlanningFaultReporter faults() {
-        return new PlanningFaultReporter(statusRegistry.problems());
-    }
+  @Override
+  public void onPlanned(View view, Plan plan) {
+    faults().checkAddress(view, plan);
+    statusRegistry.publish(new StatusRegistry.ViewAndPlan(view, plan));
+  }
 
-    @Override
-    public void onPlanned(View view, Plan plan) {
-        faults().checkAddress(view, plan);
-        statusRegistry.publish(new StatusRegistry.ViewAndPlan(view, plan));
-    }
+  @Override
+  public void report(List<Report> reports) {
+    reporting.offer(reports);
+  }
 
-    @Override
-    public void report(List<Report> reports) {
-        reporting.offer(reports);
-    }
-
-    @Override
-    public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {
-        cluster.update(view, guardian);
-    }
+  @Override
+  public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {
+    cluster.update(view, guardian);
+  }
 }

@@ -21,55 +21,54 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Provides the host's drivers for network policies. */
 record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements PolicyActor.HostAccess {
-    private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration DECISION_POLL_INTERVAL = Duration.ofMillis(10);
+  private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration DECISION_POLL_INTERVAL = Duration.ofMillis(10);
 
-    @Override
-    public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
-        var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
-        kernel.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched));
-        // The probe pod is attached whenever the bridge is created, and a new bridge needs its
-        // netfilter settings.
-        kernel.onLinkChange(link -> {
-            portsChanged.run();
-            if (link.equals(ProbePodNamespace.VETH_NAME) || link.equals(settings.cniBridge())) {
-                touched.run();
-            }
-        });
-        return table;
-    }
+  @Override
+  public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
+    var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
+    kernel.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched));
+    // The probe pod is attached whenever the bridge is created, and a new bridge needs its
+    // netfilter settings.
+    kernel.onLinkChange(link -> {
+      portsChanged.run();
+      if (link.equals(ProbePodNamespace.VETH_NAME) || link.equals(settings.cniBridge())) {
+        touched.run();
+      }
+    });
+    return table;
+  }
 
-    @Override
-    public PodAttachmentSource openAttachments() throws IOException {
-        return new HostPodAttachmentSource(
-                new CommandRunner(List.of()),
-                settings.cniIpamDir(),
-                settings.services().cniResults(),
-                ProbePodNamespace.VETH_NAME);
-    }
+  @Override
+  public PodAttachmentSource openAttachments() throws IOException {
+    return new HostPodAttachmentSource(
+        new CommandRunner(List.of()),
+        settings.cniIpamDir(),
+        settings.services().cniResults(),
+        ProbePodNamespace.VETH_NAME);
+  }
 
-    /**
-     * Waits until the policy controller has closed the ports or has found that it need not, so that
-     * the first pods of a new node do not run unfiltered.
-     *
-     * @throws IOException if the controller has failed or has not decided in time
-     */
-    @SuppressWarnings("ReferenceEquality") // every published state is a new instance
-    static void awaitDecision(StatusRegistry status) throws IOException {
-        long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
-        for (var state = status.policyState(); true; state = status.policyState()) {
-            if (state.mode() == PolicyEnforcementState.Mode.FAILED
-                    || System.nanoTime() - deadline > 0) {
-                throw new IOException(
-                        "pods cannot start until the rules for network policies are installed;"
-                                + " see the fault 'policy', or disable network policies in the"
-                                + " Fabric");
-            }
-            if (state != PolicyEnforcementState.INITIAL
-                    && state.mode() != PolicyEnforcementState.Mode.NO_PODS) {
-                return;
-            }
-            LockSupport.parkNanos(DECISION_POLL_INTERVAL.toNanos());
-        }
+  /**
+   * Waits until the policy controller has closed the ports or has found that it need not, so that
+   * the first pods of a new node do not run unfiltered.
+   *
+   * @throws IOException if the controller has failed or has not decided in time
+   */
+  @SuppressWarnings("ReferenceEquality") // every published state is a new instance
+  static void awaitDecision(StatusRegistry status) throws IOException {
+    long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
+    for (var state = status.policyState(); true; state = status.policyState()) {
+      if (state.mode() == PolicyEnforcementState.Mode.FAILED || System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "pods cannot start until the rules for network policies are installed;"
+                + " see the fault 'policy', or disable network policies in the"
+                + " Fabric");
+      }
+      if (state != PolicyEnforcementState.INITIAL
+          && state.mode() != PolicyEnforcementState.Mode.NO_PODS) {
+        return;
+      }
+      LockSupport.parkNanos(DECISION_POLL_INTERVAL.toNanos());
     }
+  }
 }

@@ -10,5 +10,5 @@ import java.util.concurrent.CompletionStage;
 /** Looks up the records in the node agent's store that were signed with a given key. */
 @FunctionalInterface
 public interface RecordLookup {
-    CompletionStage<List<SignedRecord>> of(RecordPublicKey writer);
+  CompletionStage<List<SignedRecord>> of(RecordPublicKey writer);
 }

@@ -37,110 +37,104 @@ import org.jspecify.annotations.Nullable;
  * the authority. Thread-safe. Submitting a report never blocks.
  */
 final class ReportWiring {
-    private static final int QUEUE_CAPACITY = 4_096;
+  private static final int QUEUE_CAPACITY = 4_096;
 
-    private final ReportQueue queue = new ReportQueue(QUEUE_CAPACITY);
-    private final RejectionCounter rejections = new RejectionCounter();
-    private final FaultReportLimiter faultLimiter = new FaultReportLimiter();
-    private final SecureRandom random = new SecureRandom();
+  private final ReportQueue queue = new ReportQueue(QUEUE_CAPACITY);
+  private final RejectionCounter rejections = new RejectionCounter();
+  private final FaultReportLimiter faultLimiter = new FaultReportLimiter();
+  private final SecureRandom random = new SecureRandom();
 
-    void offer(List<Report> reports) {
-        queue.offer(reports);
+  void offer(List<Report> reports) {
+    queue.offer(reports);
+  }
+
+  void rejected(String from, String reason) {
+    rejections.count(from, reason);
+  }
+
+  void fault(String part, String message, boolean resolved) {
+    if (faultLimiter.admit(part, resolved, MonotonicClock.CLOCK.instant())) {
+      queue.offer(new Report.Fault(part, resolved, ReportCause.of(message)));
     }
+  }
 
-    void rejected(String from, String reason) {
-        rejections.count(from, reason);
+  /**
+   * Reports a fault that had already ended when this process found it. {@link #fault} would omit
+   * it, because the start of the fault was never reported.
+   */
+  void pastFault(String part, String message) {
+    queue.offer(new Report.Fault(part, true, ReportCause.of(message)));
+  }
+
+  /**
+   * Reports an operation if it repaired drift, that is, if it reverted a change made by another
+   * program.
+   */
+  void operation(DriverOperationCounter.Operation operation) {
+    if (operation.isDrift()) {
+
+      queue.offer(
+          new Report.DriftRepaired(
+              operation.driver(), operation.count(), ReportCause.of(operation.cause())));
     }
+  }
 
-    void fault(String part, String message, boolean resolved) {
-        if (faultLimiter.admit(part, resolved, MonotonicClock.CLOCK.instant())) {
-            queue.offer(new Report.Fault(part, resolved, ReportCause.of(message)));
-        }
-    }
+  /** Reports that a driver replaced something that was damaged. */
+  void repaired(String driver, String reason) {
+    queue.offer(new Report.DriftRepaired(driver, 1, ReportCause.of(reason)));
+  }
 
-    /**
-     * Reports a fault that had already ended when this process found it. {@link #fault} would omit
-     * it, because the start of the fault was never reported.
-     */
-    void pastFault(String part, String message) {
-        queue.offer(new Report.Fault(part, true, ReportCause.of(message)));
-    }
+  /**
+   * Returns the behavior of the actor that delivers the queued reports. Each restart creates a new
+   * actor with a new nonce.
+   *
+   * @param sink receives the reports of other nodes; null if this node does not run the authority
+   */
+  Behavior<ReportsActor.Command> behavior(
+      NodeSettings settings,
+      NodeIdentity identity,
+      StatusRegistry statusRegistry,
+      Consumer<NodeInput> core,
+      @Nullable ReportSink sink,
+      NodeStatisticsExchange statistics) {
+    return Behaviors.setup(_ ->
+        ReportsActor.create(
+            new ReportsActor.Dependencies(
+                identity.subject(),
+                identity.signer(),
+                DirectoryFileStorage.at(settings.dataDir().resolve("outbox")),
+                OutboxSettings.DEFAULT.with(
+                    settings.outboxBytes(), GossipRateLimitTier.of(identity.grant())),
+                queue,
+                rejections,
+                (address, received) -> {
+                  var socket =
+                      GossipSocket.open(
+                          address,
+                          settings.gatewayPort(),
+                          "reports",
+                          rateLimited(statusRegistry.floodDetector(), statistics, received),
+                          statusRegistry.problems());
+                  statistics.sendWith(socket::send);
+                  return socket;
+                },
+                sink,
+                statusRegistry,
+                core,
+                InstantSource.system(),
+                MonotonicClock.CLOCK,
+                random.nextLong())));
+  }
 
-    /**
-     * Reports an operation if it repaired drift, that is, if it reverted a change made by another
-     * program.
-     */
-    void operation(DriverOperationCounter.Operation operation) {
-        if (operation.isDrift()) {
-
-            queue.offer(
-                    new Report.DriftRepaired(
-                            operation.driver(),
-                            operation.count(),
-                            ReportCause.of(operation.cause())));
-        }
-    }
-
-    /** Reports that a driver replaced something that was damaged. */
-    void repaired(String driver, String reason) {
-        queue.offer(new Report.DriftRepaired(driver, 1, ReportCause.of(reason)));
-    }
-
-    /**
-     * Returns the behavior of the actor that delivers the queued reports. Each restart creates a
-     * new actor with a new nonce.
-     *
-     * @param sink receives the reports of other nodes; null if this node does not run the authority
-     */
-    Behavior<ReportsActor.Command> behavior(
-            NodeSettings settings,
-            NodeIdentity identity,
-            StatusRegistry statusRegistry,
-            Consumer<NodeInput> core,
-            @Nullable ReportSink sink,
-            NodeStatisticsExchange statistics) {
-        return Behaviors.setup(_ ->
-                ReportsActor.create(
-                        new ReportsActor.Dependencies(
-                                identity.subject(),
-                                identity.signer(),
-                                DirectoryFileStorage.at(settings.dataDir().resolve("outbox")),
-                                OutboxSettings.DEFAULT.with(
-                                        settings.outboxBytes(),
-                                        GossipRateLimitTier.of(identity.grant())),
-                                queue,
-                                rejections,
-                                (address, received) -> {
-                                    var socket =
-                                            GossipSocket.open(
-                                                    address,
-                                                    settings.gatewayPort(),
-                                                    "reports",
-                                                    rateLimited(
-                                                            statusRegistry.floodDetector(),
-                                                            statistics,
-                                                            received),
-                                                    statusRegistry.problems());
-                                    statistics.sendWith(socket::send);
-                                    return socket;
-                                },
-                                sink,
-                                statusRegistry,
-                                core,
-                                InstantSource.system(),
-                                MonotonicClock.CLOCK,
-                                random.nextLong())));
-    }
-
-    private static BiConsumer<IpAddress, Bytes> rateLimited(
-            FloodDetector floodDetector,
-            NodeStatisticsExchange statistics,
-            BiConsumer<IpAddress, Bytes> received) {
-        return (from, datagram) -> {
-            if (floodDetector.admitReport(from, MonotonicClock.CLOCK.instant())
-                    && !statistics.accept(from, datagram)) {
-                received.accept(from, datagram);
-            }
-        };
-    }
+  private static BiConsumer<IpAddress, Bytes> rateLimited(
+      FloodDetector floodDetector,
+      NodeStatisticsExchange statistics,
+      BiConsumer<IpAddress, Bytes> received) {
+    return (from, datagram) -> {
+      if (floodDetector.admitReport(from, MonotonicClock.CLOCK.instant())
+          && !statistics.accept(from, datagram)) {
+        received.accept(from, datagram);
+      }
+    };
+  }
 }

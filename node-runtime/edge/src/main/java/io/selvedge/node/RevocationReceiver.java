@@ -25,55 +25,56 @@ import org.jspecify.annotations.Nullable;
  * @param publish stores a record and passes it to gossip; must not block
  */
 public record RevocationReceiver(
-        String self, Supplier<@Nullable View> view, Consumer<SignedRecord> publish) {
-    static final String PREFIX = "revoke ";
+    String self, Supplier<@Nullable View> view, Consumer<SignedRecord> publish) {
+  static final String PREFIX = "revoke ";
 
-    /** Returns the request line that delivers a revocation. */
-    public static String request(SignedRecord revocation) {
-        return PREFIX + revocation.bytes().hex();
-    }
+  /** Returns the request line that delivers a revocation. */
+  public static String request(SignedRecord revocation) {
+    return PREFIX + revocation.bytes().hex();
+  }
 
-    /** Handles a request line, and replies whether the revocation is already in effect. */
-    public String answer(String line) {
-        SignedRecord record;
-        try {
-            record = SignedRecord.parse(Bytes.ofHex(line.substring(PREFIX.length()).strip()));
-        } catch (MalformedRecordException | IllegalArgumentException malformed) {
-            return problem(400, "the revocation is malformed: " + malformed.getMessage());
-        }
-        var current = view.get();
-        if (current == null) {
-            return problem(503, "the node is still starting: try again shortly");
-        }
-        if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
-                || owner == null
-                || !record.scope().equals(new Scope.Fabric())
-                || !current.trust().isActiveAuthority(record.writer())
-                || !new RecordVerifier().test(record)) {
-            return problem(
-                    403,
-                    "the record is not a revocation that this fabric's current authority has signed: prepare it again");
-        }
-        boolean applied = current.isRevoked(key);
-        if (applied
-                && current.grants().values().stream()
-                        .anyMatch(grant -> grant.payload().name().equals(owner.name()))) {
-            return problem(
-                    409,
-                    "the revocation is for an earlier key of %s, which has joined again: prepare a new one"
-                            .formatted(owner.name()));
-        }
-        if (!applied && owner.name().equals(self)) {
-            return problem(
-                    409,
-                    "%s is this node, which could not pass on its own revocation: run the command on another node"
-                            .formatted(self));
-        }
-        publish.accept(record);
-        return Json.write(ApiResponse.ok(Map.of("applied", applied)));
+  /** Handles a request line, and replies whether the revocation is already in effect. */
+  public String answer(String line) {
+    SignedRecord record;
+    try {
+      record = SignedRecord.parse(Bytes.ofHex(line.substring(PREFIX.length()).strip()));
+    } catch (MalformedRecordException | IllegalArgumentException malformed) {
+      return problem(400, "the revocation is malformed: " + malformed.getMessage());
     }
+    var current = view.get();
+    if (current == null) {
+      return problem(503, "the node is still starting: try again shortly");
+    }
+    if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
+        || owner == null
+        || !record.scope().equals(new Scope.Fabric())
+        || !current.trust().isActiveAuthority(record.writer())
+        || !new RecordVerifier().test(record)) {
+      return problem(
+          403,
+          "the record is not a revocation that this fabric's current authority has signed: prepare"
+              + " it again");
+    }
+    boolean applied = current.isRevoked(key);
+    if (applied
+        && current.grants().values().stream()
+            .anyMatch(grant -> grant.payload().name().equals(owner.name()))) {
+      return problem(
+          409,
+          "the revocation is for an earlier key of %s, which has joined again: prepare a new one"
+              .formatted(owner.name()));
+    }
+    if (!applied && owner.name().equals(self)) {
+      return problem(
+          409,
+          "%s is this node, which could not pass on its own revocation: run the command on another node"
+              .formatted(self));
+    }
+    publish.accept(record);
+    return Json.write(ApiResponse.ok(Map.of("applied", applied)));
+  }
 
-    private static String problem(int status, String message) {
-        return Json.write(ApiResponse.problem(status, message));
-    }
+  private static String problem(int status, String message) {
+    return Json.write(ApiResponse.problem(status, message));
+  }
 }

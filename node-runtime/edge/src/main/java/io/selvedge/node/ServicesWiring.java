@@ -24,45 +24,44 @@ import java.util.function.Consumer;
  * the running pods.
  */
 final class ServicesWiring {
-    private ServicesWiring() {}
+  private ServicesWiring() {}
 
-    /** Returns the watch of the running pods, which Services and network policies share. */
-    static PodWatch podWatch(NodeSettings settings) {
-        var services = settings.services();
-        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
-        return new PodWatch(
-                new HostPodSource(
-                        leases, services.runtimes(), services.kubelets(), services.cniResults()),
-                leases);
-    }
+  /** Returns the watch of the running pods, which Services and network policies share. */
+  static PodWatch podWatch(NodeSettings settings) {
+    var services = settings.services();
+    var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
+    return new PodWatch(
+        new HostPodSource(leases, services.runtimes(), services.kubelets(), services.cniResults()),
+        leases);
+  }
 
-    static Behavior<ServicesActor.Command> of(
-            NodeSettings settings,
-            KernelMonitor kernel,
-            DriverOperationCounter ledger,
-            StatusRegistry statusRegistry,
-            Consumer<NodeInput> core,
-            DnsController dns,
-            PodWatch pods) {
-        var serviceSettings = settings.services();
-        return ServicesActor.create(
-                new ServicesActor.Dependencies(
-                        serviceSettings.enabled(),
-                        touched -> {
-                            var table = new NftServiceTable(new CommandRunner(List.of()));
-                            kernel.onTableChange(
-                                    NftTableName.SERVICES.shortName(),
-                                    sender -> {
-                                        if (sender != table.port()) {
-                                            touched.run();
-                                        }
-                                    });
-                            return table;
-                        },
-                        pods,
-                        ledger,
-                        statusRegistry,
-                        core,
-                        dns::update));
-    }
+  static Behavior<ServicesActor.Command> of(
+      NodeSettings settings,
+      KernelMonitor kernel,
+      DriverOperationCounter ledger,
+      StatusRegistry statusRegistry,
+      Consumer<NodeInput> core,
+      DnsController dns,
+      PodWatch pods) {
+    var serviceSettings = settings.services();
+    return ServicesActor.create(
+        new ServicesActor.Dependencies(
+            serviceSettings.enabled(),
+            touched -> {
+              var table = new NftServiceTable(new CommandRunner(List.of()));
+              kernel.onTableChange(
+                  NftTableName.SERVICES.shortName(),
+                  sender -> {
+                    if (sender != table.port()) {
+                      touched.run();
+                    }
+                  });
+              return table;
+            },
+            pods,
+            ledger,
+            statusRegistry,
+            core,
+            dns::update));
+  }
 }

@@ -24,69 +24,69 @@ import java.util.jar.JarFile;
  *     outputs
  */
 public record NodeLauncher(Path dist) {
-    private static final String EDGE_JAR = "edge.jar";
+  private static final String EDGE_JAR = "edge.jar";
 
-    /**
-     * Returns the distribution that this process runs from. The location is not taken from the
-     * classes' code source, because classes from a CDS archive report the directory in which the
-     * archive was built.
-     */
-    public static NodeLauncher current() {
-        var configured = System.getProperty("selvedge.dist");
-        var jar = Path.of(System.getProperty("java.class.path").split(File.pathSeparator, 2)[0]);
-        return new NodeLauncher(
-                configured == null ? jar.toAbsolutePath().resolveSibling("") : Path.of(configured));
+  /**
+   * Returns the distribution that this process runs from. The location is not taken from the
+   * classes' code source, because classes from a CDS archive report the directory in which the
+   * archive was built.
+   */
+  public static NodeLauncher current() {
+    var configured = System.getProperty("selvedge.dist");
+    var jar = Path.of(System.getProperty("java.class.path").split(File.pathSeparator, 2)[0]);
+    return new NodeLauncher(
+        configured == null ? jar.toAbsolutePath().resolveSibling("") : Path.of(configured));
+  }
+
+  /**
+   * Returns whether the distribution exists. It may not exist when tests run from class
+   * directories.
+   */
+  public boolean exists() {
+    return Files.exists(dist.resolve(EDGE_JAR));
+  }
+
+  /**
+   * Returns the command line that starts the given node. A cloud node gets a longer class path and
+   * a larger heap.
+   */
+  public List<String> command(NodeIdentity node, Path config) throws IOException {
+    boolean cloud = node.grant().roles().contains(Role.CLOUD);
+    var command = new ArrayList<String>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add("@" + file("node.jvmoptions"));
+    if (cloud) {
+      command.add("@" + file("cloud.jvmoptions"));
+    } else if (!node.grant().isEdge()) {
+      command.add("-XX:ErgoHeapSizeLimit=8g"); // It stores the records of all nodes.
     }
-
-    /**
-     * Returns whether the distribution exists. It may not exist when tests run from class
-     * directories.
-     */
-    public boolean exists() {
-        return Files.exists(dist.resolve(EDGE_JAR));
+    var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
+    if (Files.exists(archive)) {
+      command.add("-XX:SharedArchiveFile=" + archive);
     }
+    command.add("-cp");
 
-    /**
-     * Returns the command line that starts the given node. A cloud node gets a longer class path
-     * and a larger heap.
-     */
-    public List<String> command(NodeIdentity node, Path config) throws IOException {
-        boolean cloud = node.grant().roles().contains(Role.CLOUD);
-        var command = new ArrayList<String>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("@" + file("node.jvmoptions"));
-        if (cloud) {
-            command.add("@" + file("cloud.jvmoptions"));
-        } else if (!node.grant().isEdge()) {
-            command.add("-XX:ErgoHeapSizeLimit=8g"); // It stores the records of all nodes.
-        }
-        var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
-        if (Files.exists(archive)) {
-            command.add("-XX:SharedArchiveFile=" + archive);
-        }
-        command.add("-cp");
+    command.add(file(EDGE_JAR) + (cloud ? File.pathSeparator + file("cloud.jar") : ""));
+    command.addAll(List.of(mainClass(), "node", "--config", config.toString()));
+    return command;
+  }
 
-        command.add(file(EDGE_JAR) + (cloud ? File.pathSeparator + file("cloud.jar") : ""));
-        command.addAll(List.of(mainClass(), "node", "--config", config.toString()));
-        return command;
+  private String mainClass() throws IOException {
+    try (var jar = new JarFile(file(EDGE_JAR).toFile())) {
+      var attributes = jar.getManifest().getMainAttributes();
+      return Objects.requireNonNull(attributes.getValue(Attributes.Name.MAIN_CLASS));
     }
+  }
 
-    private String mainClass() throws IOException {
-        try (var jar = new JarFile(file(EDGE_JAR).toFile())) {
-            var attributes = jar.getManifest().getMainAttributes();
-            return Objects.requireNonNull(attributes.getValue(Attributes.Name.MAIN_CLASS));
-        }
+  private Path file(String name) {
+    var file = dist.resolve(name);
+    if (!Files.exists(file)) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          ("%s is missing, and the node cannot start without it: run the"
+                  + " command again from a complete build")
+              .formatted(file));
     }
-
-    private Path file(String name) {
-        var file = dist.resolve(name);
-        if (!Files.exists(file)) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    ("%s is missing, and the node cannot start without it: run the"
-                                    + " command again from a complete build")
-                            .formatted(file));
-        }
-        return file;
-    }
+    return file;
+  }
 }

@@ -15,37 +15,35 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClassListResolverTest {
-    private static final String SAMPLE = Sample.class.getName().replace('.', '/');
+  private static final String SAMPLE = Sample.class.getName().replace('.', '/');
 
-    interface Sample {
-        Function<String, String> USED = String::strip;
-        Predicate<String> UNUSED = String::isBlank;
+  interface Sample {
+    Function<String, String> USED = String::strip;
+    Predicate<String> UNUSED = String::isBlank;
+  }
+
+  @Test
+  void linksOnlyTheRecordedLambdas() throws IOException {
+    var lines = ClassListResolver.resolve(List.of(SAMPLE + " strip removedLambda"));
+
+    assertThat(lines).hasSize(2).startsWith(SAMPLE);
+    assertThat(lines.getLast()).startsWith("@cp " + SAMPLE + " ");
+    try (var file =
+        Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(SAMPLE + ".class"))) {
+      var pool = ClassFile.of().parse(file.readAllBytes()).constantPool();
+      assertThat(
+              Stream.of(lines.getLast().split(" "))
+                  .skip(2)
+                  .map(index -> pool.entryByIndex(Integer.parseInt(index)))
+                  .filter(InvokeDynamicEntry.class::isInstance)
+                  .map(call -> ((InvokeDynamicEntry) call).name().stringValue()))
+          .containsExactly("apply");
     }
+  }
 
-    @Test
-    void linksOnlyTheRecordedLambdas() throws IOException {
-        var lines = ClassListResolver.resolve(List.of(SAMPLE + " strip removedLambda"));
-
-        assertThat(lines).hasSize(2).startsWith(SAMPLE);
-        assertThat(lines.getLast()).startsWith("@cp " + SAMPLE + " ");
-        try (var file =
-                Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(SAMPLE + ".class"))) {
-            var pool = ClassFile.of().parse(file.readAllBytes()).constantPool();
-            assertThat(
-                            Stream.of(lines.getLast().split(" "))
-                                    .skip(2)
-                                    .map(index -> pool.entryByIndex(Integer.parseInt(index)))
-                                    .filter(InvokeDynamicEntry.class::isInstance)
-                                    .map(call -> ((InvokeDynamicEntry) call).name().stringValue()))
-                    .containsExactly("apply");
-        }
-    }
-
-    @Test
-    void omitsClassesThatNoLongerExist() throws IOException {
-        assertThat(
-                        ClassListResolver.resolve(
-                                List.of("# comment", "io/selvedge/Removed lambda$run$0")))
-                .containsExactly("# comment");
-    }
+  @Test
+  void omitsClassesThatNoLongerExist() throws IOException {
+    assertThat(ClassListResolver.resolve(List.of("# comment", "io/selvedge/Removed lambda$run$0")))
+        .containsExactly("# comment");
+  }
 }

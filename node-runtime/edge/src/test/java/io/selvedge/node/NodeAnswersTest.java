@@ -28,52 +28,50 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how request lines on the node agent's socket are routed to their handlers. */
 class NodeAnswersTest {
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @Test
-    void servesMetricsByHttpAndByPlainCommand() throws IOException {
-        assertThat(answer("metrics")).startsWith("# HELP selvedge_health ");
-        assertThat(answer("GET /metrics HTTP/1.1"))
-                .startsWith("HTTP/1.1 200 OK\r\n")
-                .contains("\r\n\r\n# HELP selvedge_health ");
-    }
+  @Test
+  void servesMetricsByHttpAndByPlainCommand() throws IOException {
+    assertThat(answer("metrics")).startsWith("# HELP selvedge_health ");
+    assertThat(answer("GET /metrics HTTP/1.1"))
+        .startsWith("HTTP/1.1 200 OK\r\n")
+        .contains("\r\n\r\n# HELP selvedge_health ");
+  }
 
-    /** The CLI queries the authority with a GET line that has no HTTP version. */
-    @Test
-    void routesGetWithoutHttpVersionToAuthority() throws IOException {
-        assertThat(answer("GET /v1/status"))
-                .startsWith("{\"error\":\"this node does not run the authority");
-        assertThat(answer("GET /v1/status HTTP/1.1")).startsWith("HTTP/1.1 404 ");
-    }
+  /** The CLI queries the authority with a GET line that has no HTTP version. */
+  @Test
+  void routesGetWithoutHttpVersionToAuthority() throws IOException {
+    assertThat(answer("GET /v1/status"))
+        .startsWith("{\"error\":\"this node does not run the authority");
+    assertThat(answer("GET /v1/status HTTP/1.1")).startsWith("HTTP/1.1 404 ");
+  }
 
-    private String answer(String line) throws IOException {
-        var file = directory.resolve("node.conf");
-        Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrollment = /e }");
-        var statusRegistry = new StatusRegistry();
-        var status =
-                new NodeStatusBuilder(
-                        "node1",
-                        statusRegistry,
-                        new DriverOperationCounter(),
-                        () -> Duration.ZERO,
-                        () -> null,
-                        () -> new EspSelection(EspBackend.AUTO, null),
-                        Map::of);
-        var http =
-                new MetricsServer(
-                        statusRegistry,
-                        TreeMap::new,
-                        () -> status.metrics(new ProbeCounts(), directory));
-        var commands = new CommandRunner(List.of());
-        var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, directory);
-        try (var cluster =
-                new AkkaClusterStarter(
-                        NodeSettings.load(file),
-                        identity,
-                        statusRegistry,
-                        () -> false,
-                        new PodPinger(commands, new ProbePodNamespace(commands, "none")))) {
-            return Node.answer(line, status, http, cluster);
-        }
+  private String answer(String line) throws IOException {
+    var file = directory.resolve("node.conf");
+    Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrollment = /e }");
+    var statusRegistry = new StatusRegistry();
+    var status =
+        new NodeStatusBuilder(
+            "node1",
+            statusRegistry,
+            new DriverOperationCounter(),
+            () -> Duration.ZERO,
+            () -> null,
+            () -> new EspSelection(EspBackend.AUTO, null),
+            Map::of);
+    var http =
+        new MetricsServer(
+            statusRegistry, TreeMap::new, () -> status.metrics(new ProbeCounts(), directory));
+    var commands = new CommandRunner(List.of());
+    var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, directory);
+    try (var cluster =
+        new AkkaClusterStarter(
+            NodeSettings.load(file),
+            identity,
+            statusRegistry,
+            () -> false,
+            new PodPinger(commands, new ProbePodNamespace(commands, "none")))) {
+      return Node.answer(line, status, http, cluster);
     }
+  }
 }

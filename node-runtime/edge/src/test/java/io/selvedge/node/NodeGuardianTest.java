@@ -46,232 +46,231 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the flow of messages between the actors of the node agent. */
 class NodeGuardianTest {
-    private static final Duration SHORT_WAIT = Duration.ofMillis(200);
-    private static final Duration INTERVAL = Duration.ofSeconds(30);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(200);
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
 
-    private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
-    private final ManualTime time = ManualTime.get(kit.system());
-    private final TestProbe<ReplicationActor.Command> fabric = kit.createTestProbe();
-    private final TestProbe<NodeEffect.Reconcile> machine = kit.createTestProbe();
-    private final TestProbe<PathsActor.Command> paths = kit.createTestProbe();
-    private final TestProbe<HealthActor.Command> health = kit.createTestProbe();
-    private final TestProbe<ReportsActor.Command> reports = kit.createTestProbe();
-    private final AtomicBoolean pathsFail = new AtomicBoolean();
-    private final List<Report> reported = new CopyOnWriteArrayList<>();
-    private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
-    private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
-    private final ChangeLatencyTracker changes = new ChangeLatencyTracker(() -> false);
-    private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
+  private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+  private final ManualTime time = ManualTime.get(kit.system());
+  private final TestProbe<ReplicationActor.Command> fabric = kit.createTestProbe();
+  private final TestProbe<NodeEffect.Reconcile> machine = kit.createTestProbe();
+  private final TestProbe<PathsActor.Command> paths = kit.createTestProbe();
+  private final TestProbe<HealthActor.Command> health = kit.createTestProbe();
+  private final TestProbe<ReportsActor.Command> reports = kit.createTestProbe();
+  private final AtomicBoolean pathsFail = new AtomicBoolean();
+  private final List<Report> reported = new CopyOnWriteArrayList<>();
+  private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
+  private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
+  private final ChangeLatencyTracker changes = new ChangeLatencyTracker(() -> false);
+  private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
 
-    @AfterEach
-    void shutDown() {
-        kit.shutdownTestKit();
-    }
+  @AfterEach
+  void shutDown() {
+    kit.shutdownTestKit();
+  }
 
-    @Test
-    void viewTriggersPlanAndAppliedPlanReachesOtherActors() {
-        var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
-        var plan = machine.receiveMessage().plan();
-        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-        expect(paths, new PathsActor.PlanApplied(plan));
-        expect(fabric, new ReplicationActor.AddressAssigned(smallFabric.address(1)));
-        expect(reports, new ReportsActor.UpdateView(smallFabric.view()));
-        expect(reports, new ReportsActor.AddressAssigned(smallFabric.address(1)));
-        await().untilAsserted(() ->
-                assertThat(decided)
-                        .hasValue(new StatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
-        assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
-    }
+  @Test
+  void viewTriggersPlanAndAppliedPlanReachesOtherActors() {
+    var guardian = spawn();
+    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    var plan = machine.receiveMessage().plan();
+    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+    expect(paths, new PathsActor.PlanApplied(plan));
+    expect(fabric, new ReplicationActor.AddressAssigned(smallFabric.address(1)));
+    expect(reports, new ReportsActor.UpdateView(smallFabric.view()));
+    expect(reports, new ReportsActor.AddressAssigned(smallFabric.address(1)));
+    await()
+        .untilAsserted(() ->
+            assertThat(decided).hasValue(new StatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
+    assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
+  }
 
-    @Test
-    void policyActorStartsBeforePlanIsApplied() {
-        var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
-        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
-        var plan = machine.receiveMessage().plan();
-        assertThat(policies.expectMessageClass(PolicyActor.Update.class).update().plan())
-                .isSameAs(plan);
-    }
+  @Test
+  void policyActorStartsBeforePlanIsApplied() {
+    var guardian = spawn();
+    guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
+    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    var plan = machine.receiveMessage().plan();
+    assertThat(policies.expectMessageClass(PolicyActor.Update.class).update().plan())
+        .isSameAs(plan);
+  }
 
-    @Test
-    void resendsPlanToRestartedActor() {
-        var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
-        var plan = machine.receiveMessage().plan();
-        pathsFail.set(true);
-        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-        await().untilAsserted(() -> {
-            time.timePasses(Duration.ofSeconds(1)); // let the restart backoff elapse
-            paths.expectMessage(SHORT_WAIT, new PathsActor.PlanApplied(plan));
+  @Test
+  void resendsPlanToRestartedActor() {
+    var guardian = spawn();
+    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    var plan = machine.receiveMessage().plan();
+    pathsFail.set(true);
+    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+    await()
+        .untilAsserted(() -> {
+          time.timePasses(Duration.ofSeconds(1)); // let the restart backoff elapse
+          paths.expectMessage(SHORT_WAIT, new PathsActor.PlanApplied(plan));
         });
-        assertThat(pathsFail).isFalse();
+    assertThat(pathsFail).isFalse();
+  }
+
+  @Test
+  void resyncsHostAfterInterval() {
+    var guardian = spawn();
+    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    var plan = machine.receiveMessage().plan();
+    guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
+    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+    paths.expectMessage(new PathsActor.RecheckRoutes());
+    paths.expectMessage(new PathsActor.PlanApplied(plan));
+    health.expectMessage(new HealthActor.PlanApplied(plan));
+    time.timePasses(INTERVAL.minusMillis(1));
+    machine.expectNoMessage(SHORT_WAIT);
+    time.timePasses(Duration.ofMillis(1));
+    machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
+  }
+
+  /**
+   * Neither a failed reconciliation nor a reconciliation without changes records a latency sample.
+   */
+  @Test
+  void measuresLatencyFromViewUpdateToAppliedPlan() {
+    var guardian = spawn();
+    long receivedAt = System.nanoTime();
+    guardian.tell(
+        new NodeGuardian.InputReceived(new NodeInput.ViewUpdated(smallFabric.view()), receivedAt));
+    var plan = machine.receiveMessage().plan();
+    guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
+    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    machine.receiveMessage();
+    var applied = new NodeInput.PlanApplied(plan);
+    guardian.tell(new NodeGuardian.InputReceived(applied, receivedAt + 2_000_000_000));
+    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    machine.receiveMessage();
+    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    machine.receiveMessage();
+    assertThat(changes.toKernel().cumulativeCounts()).endsWith(1);
+    assertThat(changes.toKernel().sumSeconds()).isEqualTo(2);
+  }
+
+  @Test
+  void republishesAuthorityRecordsPeriodically() {
+    var guardian = spawn();
+    guardian.tell(inputMessage(new NodeInput.AuthorityRecordsPublished(smallFabric.records())));
+    fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
+    time.timePasses(NodeCore.REPUBLISH_INTERVAL);
+    fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
+  }
+
+  @Test
+  void doesNotReconcileWhenViewHasNoSettings() {
+    var guardian = spawn();
+    var emptyView = View.of(List.of(), smallFabric.signer(0).key());
+    guardian.tell(inputMessage(new NodeInput.ViewUpdated(emptyView)));
+    machine.expectNoMessage(SHORT_WAIT);
+  }
+
+  private ActorRef<NodeGuardian.Message> spawn() {
+    var core =
+        new NodeCore(
+            new IncrementalPlanner(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
+            INTERVAL,
+            Backoff.between(Duration.ofSeconds(1), INTERVAL));
+    return kit.spawn(NodeGuardian.create(core, new ProbeChildren()));
+  }
+
+  /**
+   * Waits for the expected message and ignores other messages, because an actor that starts late
+   * receives some messages twice.
+   */
+  private static <T> void expect(TestProbe<T> probe, T expected) {
+    probe.fishForMessage(
+        Duration.ofSeconds(5),
+        message ->
+            message.equals(expected)
+                ? FishingOutcomes.complete()
+                : FishingOutcomes.continueAndIgnore());
+  }
+
+  private static NodeGuardian.Message inputMessage(NodeInput input) {
+    return new NodeGuardian.InputReceived(input);
+  }
+
+  /** Replaces the guardian's child actors with test probes. */
+  private final class ProbeChildren implements NodeGuardian.ChildActorFactory {
+    @Override
+    public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
+      return forward(fabric);
     }
 
-    @Test
-    void resyncsHostAfterInterval() {
-        var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
-        var plan = machine.receiveMessage().plan();
-        guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
-        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-        paths.expectMessage(new PathsActor.RecheckRoutes());
-        paths.expectMessage(new PathsActor.PlanApplied(plan));
-        health.expectMessage(new HealthActor.PlanApplied(plan));
-        time.timePasses(INTERVAL.minusMillis(1));
-        machine.expectNoMessage(SHORT_WAIT);
-        time.timePasses(Duration.ofMillis(1));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
+    @Override
+    public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
+      return forward(machine);
     }
 
-    /**
-     * Neither a failed reconciliation nor a reconciliation without changes records a latency
-     * sample.
-     */
-    @Test
-    void measuresLatencyFromViewUpdateToAppliedPlan() {
-        var guardian = spawn();
-        long receivedAt = System.nanoTime();
-        guardian.tell(
-                new NodeGuardian.InputReceived(
-                        new NodeInput.ViewUpdated(smallFabric.view()), receivedAt));
-        var plan = machine.receiveMessage().plan();
-        guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
-        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-        machine.receiveMessage();
-        var applied = new NodeInput.PlanApplied(plan);
-        guardian.tell(new NodeGuardian.InputReceived(applied, receivedAt + 2_000_000_000));
-        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-        machine.receiveMessage();
-        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-        machine.receiveMessage();
-        assertThat(changes.toKernel().cumulativeCounts()).endsWith(1);
-        assertThat(changes.toKernel().sumSeconds()).isEqualTo(2);
+    @Override
+    public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
+      return Behaviors.receiveMessage(message -> {
+        if (pathsFail.getAndSet(false)) {
+          throw new AssertionError("injected Error, which is not an Exception");
+        }
+        paths.ref().tell(message);
+        return Behaviors.same();
+      });
     }
 
-    @Test
-    void republishesAuthorityRecordsPeriodically() {
-        var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.AuthorityRecordsPublished(smallFabric.records())));
-        fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
-        time.timePasses(NodeCore.REPUBLISH_INTERVAL);
-        fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
+    @Override
+    public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
+      return forward(health);
     }
 
-    @Test
-    void doesNotReconcileWhenViewHasNoSettings() {
-        var guardian = spawn();
-        var emptyView = View.of(List.of(), smallFabric.signer(0).key());
-        guardian.tell(inputMessage(new NodeInput.ViewUpdated(emptyView)));
-        machine.expectNoMessage(SHORT_WAIT);
+    @Override
+    public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+      return Behaviors.ignore();
     }
 
-    private ActorRef<NodeGuardian.Message> spawn() {
-        var core =
-                new NodeCore(
-                        new IncrementalPlanner(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
-                        INTERVAL,
-                        Backoff.between(Duration.ofSeconds(1), INTERVAL));
-        return kit.spawn(NodeGuardian.create(core, new ProbeChildren()));
+    @Override
+    public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+      return forward(policies);
     }
 
-    /**
-     * Waits for the expected message and ignores other messages, because an actor that starts late
-     * receives some messages twice.
-     */
-    private static <T> void expect(TestProbe<T> probe, T expected) {
-        probe.fishForMessage(
-                Duration.ofSeconds(5),
-                message ->
-                        message.equals(expected)
-                                ? FishingOutcomes.complete()
-                                : FishingOutcomes.continueAndIgnore());
+    @Override
+    public Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
+      return Behaviors.ignore();
     }
 
-    private static NodeGuardian.Message inputMessage(NodeInput input) {
-        return new NodeGuardian.InputReceived(input);
+    @Override
+    public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
+      return forward(reports);
     }
 
-    /** Replaces the guardian's child actors with test probes. */
-    private final class ProbeChildren implements NodeGuardian.ChildActorFactory {
-        @Override
-        public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
-            return forward(fabric);
-        }
-
-        @Override
-        public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
-            return forward(machine);
-        }
-
-        @Override
-        public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
-            return Behaviors.receiveMessage(message -> {
-                if (pathsFail.getAndSet(false)) {
-                    throw new AssertionError("injected Error, which is not an Exception");
-                }
-                paths.ref().tell(message);
-                return Behaviors.same();
-            });
-        }
-
-        @Override
-        public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
-            return forward(health);
-        }
-
-        @Override
-        public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
-            return Behaviors.ignore();
-        }
-
-        @Override
-        public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
-            return forward(policies);
-        }
-
-        @Override
-        public Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
-            return Behaviors.ignore();
-        }
-
-        @Override
-        public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
-            return forward(reports);
-        }
-
-        @Override
-        public ChangeLatencyTracker changes() {
-            return changes;
-        }
-
-        @Override
-        public void onPlanFailure(@Nullable RuntimeException cause) {}
-
-        @Override
-        public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {}
-
-        @Override
-        public void onPlanned(View view, Plan plan) {
-            decided.set(new StatusRegistry.ViewAndPlan(view, plan));
-        }
-
-        @Override
-        public void report(List<Report> batch) {
-            reported.addAll(batch);
-        }
-
-        @Override
-        public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {}
+    @Override
+    public ChangeLatencyTracker changes() {
+      return changes;
     }
 
-    private static <T> Behavior<T> forward(TestProbe<T> probe) {
-        return Behaviors.receiveMessage(message -> {
-            probe.ref().tell(message);
-            return Behaviors.same();
-        });
+    @Override
+    public void onPlanFailure(@Nullable RuntimeException cause) {}
+
+    @Override
+    public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {}
+
+    @Override
+    public void onPlanned(View view, Plan plan) {
+      decided.set(new StatusRegistry.ViewAndPlan(view, plan));
     }
+
+    @Override
+    public void report(List<Report> batch) {
+      reported.addAll(batch);
+    }
+
+    @Override
+    public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {}
+  }
+
+  private static <T> Behavior<T> forward(TestProbe<T> probe) {
+    return Behaviors.receiveMessage(message -> {
+      probe.ref().tell(message);
+      return Behaviors.same();
+    });
+  }
 }

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the check that precedes the first conflist of a node. */
 class PolicyWiringTest {
-    private final StatusRegistry status = new StatusRegistry();
+  private final StatusRegistry status = new StatusRegistry();
 
-    @Test
-    void podsCannotStartUntilThePortsAreClosed() {
-        publish(Mode.FAILED);
-        assertThatIOException()
-                .isThrownBy(() -> PolicyWiring.awaitDecision(status))
-                .withMessageContaining("pods cannot start");
+  @Test
+  void podsCannotStartUntilThePortsAreClosed() {
+    publish(Mode.FAILED);
+    assertThatIOException()
+        .isThrownBy(() -> PolicyWiring.awaitDecision(status))
+        .withMessageContaining("pods cannot start");
 
-        publish(Mode.CLOSED);
-        assertThatCode(() -> PolicyWiring.awaitDecision(status)).doesNotThrowAnyException();
-    }
+    publish(Mode.CLOSED);
+    assertThatCode(() -> PolicyWiring.awaitDecision(status)).doesNotThrowAnyException();
+  }
 
-    private void publish(Mode mode) {
-        status.publish(
-                new PolicyEnforcementState(
-                        mode, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0));
-    }
+  private void publish(Mode mode) {
+    status.publish(
+        new PolicyEnforcementState(
+            mode, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0));
+  }
 }

@@ -21,48 +21,46 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RevocationReceiverTest {
-    private final RecordSigner root = TestKeys.signer(1);
-    private final RecordSigner unknown = TestKeys.signer(2);
-    private final List<SignedRecord> published = new ArrayList<>();
-    private final RevocationReceiver receiver =
-            new RevocationReceiver("edge1", () -> View.of(List.of(), root.key()), published::add);
+  private final RecordSigner root = TestKeys.signer(1);
+  private final RecordSigner unknown = TestKeys.signer(2);
+  private final List<SignedRecord> published = new ArrayList<>();
+  private final RevocationReceiver receiver =
+      new RevocationReceiver("edge1", () -> View.of(List.of(), root.key()), published::add);
 
-    @Test
-    void publishesARevocationFromATrustedKey() {
-        var revocation = revocationBy(root);
-        assertThat(receiver.answer(RevocationReceiver.request(revocation)))
-                .contains("\"status\":200");
-        assertThat(published).containsExactly(revocation);
-    }
+  @Test
+  void publishesARevocationFromATrustedKey() {
+    var revocation = revocationBy(root);
+    assertThat(receiver.answer(RevocationReceiver.request(revocation))).contains("\"status\":200");
+    assertThat(published).containsExactly(revocation);
+  }
 
-    @Test
-    void rejectsUntrustedKeysWrongSignaturesAndMalformedLines() {
-        var untrusted = revocationBy(unknown);
-        var trusted = revocationBy(root);
-        var forged = new SignedRecord(trusted.header(), trusted.body(), untrusted.signature());
-        assertThat(receiver.answer(RevocationReceiver.request(untrusted)))
-                .contains("\"status\":403");
-        assertThat(receiver.answer(RevocationReceiver.request(forged))).contains("\"status\":403");
-        assertThat(receiver.answer("revoke edge1")).contains("\"status\":400");
-        assertThat(published).isEmpty();
-    }
+  @Test
+  void rejectsUntrustedKeysWrongSignaturesAndMalformedLines() {
+    var untrusted = revocationBy(unknown);
+    var trusted = revocationBy(root);
+    var forged = new SignedRecord(trusted.header(), trusted.body(), untrusted.signature());
+    assertThat(receiver.answer(RevocationReceiver.request(untrusted))).contains("\"status\":403");
+    assertThat(receiver.answer(RevocationReceiver.request(forged))).contains("\"status\":403");
+    assertThat(receiver.answer("revoke edge1")).contains("\"status\":400");
+    assertThat(published).isEmpty();
+  }
 
-    private SignedRecord revocationBy(RecordSigner signer) {
-        var subject = new Subject("shops", "key:" + unknown.key().hex());
-        return signer.sign(
-                new RecordHeader(
-                        RecordType.REVOCATION,
-                        subject,
-                        signer.key(),
-                        new Scope.Fabric(),
-                        new RecordVersion(0, 0),
-                        0),
-                Revocation.ofNode(
-                        unknown.key(),
-                        new Revocation.RevokedKeyOwner(
-                                new Subject("shops", "uid-2"),
-                                "edge2",
-                                IpAddress.parse("100.71.0.2"),
-                                IkeKey.ofHex("22".repeat(91)))));
-    }
+  private SignedRecord revocationBy(RecordSigner signer) {
+    var subject = new Subject("shops", "key:" + unknown.key().hex());
+    return signer.sign(
+        new RecordHeader(
+            RecordType.REVOCATION,
+            subject,
+            signer.key(),
+            new Scope.Fabric(),
+            new RecordVersion(0, 0),
+            0),
+        Revocation.ofNode(
+            unknown.key(),
+            new Revocation.RevokedKeyOwner(
+                new Subject("shops", "uid-2"),
+                "edge2",
+                IpAddress.parse("100.71.0.2"),
+                IkeKey.ofHex("22".repeat(91)))));
+  }
 }

@@ -10,12 +10,11 @@ import io.selvedge.paths.PathHealth;
 import org.junit.jupiter.api.Test;
 
 class StartingHealthTest {
-    @Test
-    void healthIsUnknownBeforeAnyPeerIsProbed() {
-        var statusRegistry = new StatusRegistry();
-        statusRegistry.publish(
-                new StatusRegistry.LastReconcileResult(
-                        new SmallFabric("127.0.86.0/24", 1).plan(1), true));
-        assertThat(statusRegistry.health()).isEqualTo(PathHealth.UNKNOWN);
-    }
+  @Test
+  void healthIsUnknownBeforeAnyPeerIsProbed() {
+    var statusRegistry = new StatusRegistry();
+    statusRegistry.publish(
+        new StatusRegistry.LastReconcileResult(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+    assertThat(statusRegistry.health()).isEqualTo(PathHealth.UNKNOWN);
+  }
 }

@@ -9,7 +9,7 @@ import java.io.IOException;
  * the daemon's error text, if there is any.
  */
 public final class ViciCommandException extends IOException {
-    public ViciCommandException(String command, String reason) {
-        super(command + ": " + reason);
-    }
+  public ViciCommandException(String command, String reason) {
+    super(command + ": " + reason);
+  }
 }

@@ -12,69 +12,68 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TestSchedulerTest {
-    @Test
-    void startsLongestJobsFirstUntilSlotsAreFull() {
-        var scheduler = new TestScheduler(List.of(job("A", 1), job("B", 30), job("C", 5)), 2);
+  @Test
+  void startsLongestJobsFirstUntilSlotsAreFull() {
+    var scheduler = new TestScheduler(List.of(job("A", 1), job("B", 30), job("C", 5)), 2);
 
-        assertThat(startAll(scheduler)).containsExactly("B", "C");
-        scheduler.finish(job("C", 5));
-        assertThat(startAll(scheduler)).containsExactly("A");
-    }
+    assertThat(startAll(scheduler)).containsExactly("B", "C");
+    scheduler.finish(job("C", 5));
+    assertThat(startAll(scheduler)).containsExactly("A");
+  }
 
-    @Test
-    void jobsWithCommonLockStartEarlyAndNeverOverlap() {
-        var jobs =
-                List.of(lab("A", 50), lab("B", 40, "large"), lab("C", 30, "large"), lab("D", 45));
-        var scheduler = new TestScheduler(jobs, 4);
+  @Test
+  void jobsWithCommonLockStartEarlyAndNeverOverlap() {
+    var jobs = List.of(lab("A", 50), lab("B", 40, "large"), lab("C", 30, "large"), lab("D", 45));
+    var scheduler = new TestScheduler(jobs, 4);
 
-        assertThat(startAll(scheduler)).containsExactly("B", "A");
-        scheduler.finish(jobs.get(0));
-        assertThat(startAll(scheduler)).containsExactly("D");
-        scheduler.finish(jobs.get(1));
-        assertThat(startAll(scheduler)).containsExactly("C");
-    }
+    assertThat(startAll(scheduler)).containsExactly("B", "A");
+    scheduler.finish(jobs.get(0));
+    assertThat(startAll(scheduler)).containsExactly("D");
+    scheduler.finish(jobs.get(1));
+    assertThat(startAll(scheduler)).containsExactly("C");
+  }
 
-    @Test
-    void runsAtMostTwoLabsOnLargeHost() {
-        var jobs = List.of(lab("A", 9), lab("B", 8), lab("C", 7), job("D", 1));
+  @Test
+  void runsAtMostTwoLabsOnLargeHost() {
+    var jobs = List.of(lab("A", 9), lab("B", 8), lab("C", 7), job("D", 1));
 
-        assertThat(startAll(new TestScheduler(jobs, 12))).containsExactly("A", "B", "D");
-    }
+    assertThat(startAll(new TestScheduler(jobs, 12))).containsExactly("A", "B", "D");
+  }
 
-    @Test
-    void shorterJobsDoNotOvertakeLabThatWaitsForSlots() {
-        var scheduler = new TestScheduler(List.of(job("A", 9), lab("B", 8), job("C", 1)), 2);
+  @Test
+  void shorterJobsDoNotOvertakeLabThatWaitsForSlots() {
+    var scheduler = new TestScheduler(List.of(job("A", 9), lab("B", 8), job("C", 1)), 2);
 
-        assertThat(startAll(scheduler)).containsExactly("A");
-        scheduler.finish(job("A", 9));
-        assertThat(startAll(scheduler)).containsExactly("B");
-    }
+    assertThat(startAll(scheduler)).containsExactly("A");
+    scheduler.finish(job("A", 9));
+    assertThat(startAll(scheduler)).containsExactly("B");
+  }
 
-    @Test
-    void jobThatNeedsTheHostRunsLastAndAlone() {
-        var alone = new TestJob(Path.of("m"), List.of("A"), Set.of("lab", "alone"), Set.of(), 99);
-        var scheduler = new TestScheduler(List.of(alone, job("B", 1)), 4);
+  @Test
+  void jobThatNeedsTheHostRunsLastAndAlone() {
+    var alone = new TestJob(Path.of("m"), List.of("A"), Set.of("lab", "alone"), Set.of(), 99);
+    var scheduler = new TestScheduler(List.of(alone, job("B", 1)), 4);
 
-        assertThat(startAll(scheduler)).containsExactly("B");
-        scheduler.finish(job("B", 1));
-        assertThat(startAll(scheduler)).containsExactly("A");
-        assertThat(scheduler.isDone()).isFalse();
-        scheduler.finish(alone);
-        assertThat(scheduler.isDone()).isTrue();
-    }
+    assertThat(startAll(scheduler)).containsExactly("B");
+    scheduler.finish(job("B", 1));
+    assertThat(startAll(scheduler)).containsExactly("A");
+    assertThat(scheduler.isDone()).isFalse();
+    scheduler.finish(alone);
+    assertThat(scheduler.isDone()).isTrue();
+  }
 
-    private static List<String> startAll(TestScheduler scheduler) {
-        return Stream.generate(scheduler::start)
-                .takeWhile(Optional::isPresent)
-                .map(job -> job.orElseThrow().name())
-                .toList();
-    }
+  private static List<String> startAll(TestScheduler scheduler) {
+    return Stream.generate(scheduler::start)
+        .takeWhile(Optional::isPresent)
+        .map(job -> job.orElseThrow().name())
+        .toList();
+  }
 
-    private static TestJob job(String name, int seconds) {
-        return new TestJob(Path.of("m"), List.of(name), Set.of(), Set.of(), seconds);
-    }
+  private static TestJob job(String name, int seconds) {
+    return new TestJob(Path.of("m"), List.of(name), Set.of(), Set.of(), seconds);
+  }
 
-    private static TestJob lab(String name, int seconds, String... locks) {
-        return new TestJob(Path.of("m"), List.of(name), Set.of("lab"), Set.of(locks), seconds);
-    }
+  private static TestJob lab(String name, int seconds, String... locks) {
+    return new TestJob(Path.of("m"), List.of(name), Set.of("lab"), Set.of(locks), seconds);
+  }
 }

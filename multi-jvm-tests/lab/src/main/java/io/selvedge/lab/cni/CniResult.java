@@ -7,7 +7,7 @@ import java.util.List;
 
 /** The IP addresses that CNI assigned to a pod, in the order of the configured address ranges. */
 public record CniResult(List<IpAddress> addresses) {
-    public CniResult {
-        addresses = List.copyOf(addresses);
-    }
+  public CniResult {
+    addresses = List.copyOf(addresses);
+  }
 }

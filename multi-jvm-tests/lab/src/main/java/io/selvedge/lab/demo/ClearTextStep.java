@@ -10,20 +10,20 @@ import io.selvedge.lab.LabException;
  * before the first node started.
  */
 record ClearTextStep() implements DemoStep {
-    @Override
-    public String name() {
-        return "no pod traffic was ever sent unencrypted";
-    }
+  @Override
+  public String name() {
+    return "no pod traffic was ever sent unencrypted";
+  }
 
-    @Override
-    public String run(DemoContext context) {
-        var counters = context.counters().read();
-        if (ClearTextCounters.total(counters) != 0) {
-            counters.values().removeIf(count -> count == 0);
-            throw new LabException("unencrypted packets (outside ESP) were counted: " + counters);
-        }
-        return ("all %d clear-text counters on the WAN router, the site gateways and the"
-                        + " LAN bridges are 0")
-                .formatted(counters.size());
+  @Override
+  public String run(DemoContext context) {
+    var counters = context.counters().read();
+    if (ClearTextCounters.total(counters) != 0) {
+      counters.values().removeIf(count -> count == 0);
+      throw new LabException("unencrypted packets (outside ESP) were counted: " + counters);
     }
+    return ("all %d clear-text counters on the WAN router, the site gateways and the"
+            + " LAN bridges are 0")
+        .formatted(counters.size());
+  }
 }

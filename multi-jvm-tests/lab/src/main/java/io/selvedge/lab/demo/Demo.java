@@ -19,89 +19,89 @@ import java.util.List;
  * fails the demo.
  */
 final class Demo {
-    private final ProgressPrinter progress;
-    private final DemoContext context;
-    private final List<DemoStep> steps;
+  private final ProgressPrinter progress;
+  private final DemoContext context;
+  private final List<DemoStep> steps;
 
-    Demo(List<DemoStep> steps, ProgressPrinter progress) {
-        this.progress = progress;
-        this.context = new DemoContext(progress);
-        this.steps = List.copyOf(steps);
+  Demo(List<DemoStep> steps, ProgressPrinter progress) {
+    this.progress = progress;
+    this.context = new DemoContext(progress);
+    this.steps = List.copyOf(steps);
+  }
+
+  /** Returns the steps of the demo with one cluster. */
+  static List<DemoStep> fabricSteps(
+      LabSession session, Path manifests, Duration outageDuration, List<String> restarts) {
+    List<DemoStep> steps =
+        new ArrayList<>(
+            List.of(
+                new StartLabStep(session, manifests),
+                new RelayStep(),
+                new DirectPathStep(),
+                new PingMatrixStep(),
+                new NetworkPolicyStep(),
+                new NearestEndpointStep(),
+                new NearestDnsStep(false),
+                new CloudOutageStep(outageDuration),
+                new PodRestartStep(),
+                new NearestDnsStep(true),
+                new CloudRecoveryStep()));
+    if (session.hasKubernetes()) {
+      steps.add(new NewCommunityStep());
     }
+    restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
+    steps.add(new PoorLinkStep());
+    steps.add(new ClearTextStep());
+    return steps;
+  }
 
-    /** Returns the steps of the demo with one cluster. */
-    static List<DemoStep> fabricSteps(
-            LabSession session, Path manifests, Duration outageDuration, List<String> restarts) {
-        List<DemoStep> steps =
-                new ArrayList<>(
-                        List.of(
-                                new StartLabStep(session, manifests),
-                                new RelayStep(),
-                                new DirectPathStep(),
-                                new PingMatrixStep(),
-                                new NetworkPolicyStep(),
-                                new NearestEndpointStep(),
-                                new NearestDnsStep(false),
-                                new CloudOutageStep(outageDuration),
-                                new PodRestartStep(),
-                                new NearestDnsStep(true),
-                                new CloudRecoveryStep()));
-        if (session.hasKubernetes()) {
-            steps.add(new NewCommunityStep());
+  DemoReport run() {
+    var diagnostics = new LinkedHashMap<Lab, FailureDiagnostics>();
+    var results = new ArrayList<DemoReport.Result>();
+    for (var step : steps) {
+      var result = run(step);
+      results.add(result);
+      if (!context.hasLab()) {
+        return new DemoReport(results, -1, 0, 0);
+      }
+      if (!result.ok()) {
+        for (var lab : context.labs()) {
+          diagnostics
+              .computeIfAbsent(lab, _ -> new FailureDiagnostics(progress))
+              .recordFailure(lab, results.size());
         }
-        restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
-        steps.add(new PoorLinkStep());
-        steps.add(new ClearTextStep());
-        return steps;
+      }
     }
+    diagnostics.forEach((lab, saved) -> saved.close(lab));
+    return new DemoReport(results, clearTextPackets(), context.sent(), context.lost());
+  }
 
-    DemoReport run() {
-        var diagnostics = new LinkedHashMap<Lab, FailureDiagnostics>();
-        var results = new ArrayList<DemoReport.Result>();
-        for (var step : steps) {
-            var result = run(step);
-            results.add(result);
-            if (!context.hasLab()) {
-                return new DemoReport(results, -1, 0, 0);
-            }
-            if (!result.ok()) {
-                for (var lab : context.labs()) {
-                    diagnostics
-                            .computeIfAbsent(lab, _ -> new FailureDiagnostics(progress))
-                            .recordFailure(lab, results.size());
-                }
-            }
-        }
-        diagnostics.forEach((lab, saved) -> saved.close(lab));
-        return new DemoReport(results, clearTextPackets(), context.sent(), context.lost());
+  private DemoReport.Result run(DemoStep step) {
+    progress.print("--- " + step.name());
+    long start = System.nanoTime();
+    boolean ok = false;
+    String detail;
+    try {
+      detail = step.run(context);
+      ok = true;
+    } catch (LabException failed) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw failed;
+      }
+      detail = String.valueOf(failed.getMessage());
+    } finally {
+      context.killPingers();
     }
+    double seconds = Math.round((System.nanoTime() - start) / 1e8) / 10.0;
+    progress.print("%s  %s".formatted(ok ? "ok  " : "FAILED", detail));
+    return new DemoReport.Result(step.name(), ok, seconds, detail);
+  }
 
-    private DemoReport.Result run(DemoStep step) {
-        progress.print("--- " + step.name());
-        long start = System.nanoTime();
-        boolean ok = false;
-        String detail;
-        try {
-            detail = step.run(context);
-            ok = true;
-        } catch (LabException failed) {
-            if (Thread.currentThread().isInterrupted()) {
-                throw failed;
-            }
-            detail = String.valueOf(failed.getMessage());
-        } finally {
-            context.killPingers();
-        }
-        double seconds = Math.round((System.nanoTime() - start) / 1e8) / 10.0;
-        progress.print("%s  %s".formatted(ok ? "ok  " : "FAILED", detail));
-        return new DemoReport.Result(step.name(), ok, seconds, detail);
+  private long clearTextPackets() {
+    try {
+      return ClearTextCounters.total(context.counters().read());
+    } catch (LabException unreadable) {
+      return -1;
     }
-
-    private long clearTextPackets() {
-        try {
-            return ClearTextCounters.total(context.counters().read());
-        } catch (LabException unreadable) {
-            return -1;
-        }
-    }
+  }
 }

@@ -18,124 +18,123 @@ import org.jspecify.annotations.Nullable;
  * were expected to succeed.
  */
 final class DemoContext {
-    private final ProgressPrinter progress;
-    private final List<Pinger> activePingers = new ArrayList<>();
-    private @Nullable Lab lab;
-    private @Nullable MultiClusterLab clusters;
-    private NearestEndpointStep.@Nullable DemoService service;
-    private long sent;
-    private long lost;
+  private final ProgressPrinter progress;
+  private final List<Pinger> activePingers = new ArrayList<>();
+  private @Nullable Lab lab;
+  private @Nullable MultiClusterLab clusters;
+  private NearestEndpointStep.@Nullable DemoService service;
+  private long sent;
+  private long lost;
 
-    DemoContext(ProgressPrinter progress) {
-        this.progress = progress;
-    }
+  DemoContext(ProgressPrinter progress) {
+    this.progress = progress;
+  }
 
-    ProgressPrinter progress() {
-        return progress;
-    }
+  ProgressPrinter progress() {
+    return progress;
+  }
 
-    void setLab(Lab lab) {
-        this.lab = lab;
-    }
+  void setLab(Lab lab) {
+    this.lab = lab;
+  }
 
-    boolean hasLab() {
-        return lab != null;
-    }
+  boolean hasLab() {
+    return lab != null;
+  }
 
-    Lab lab() {
-        if (lab == null) {
-            throw new LabException("the lab is not running");
-        }
-        return lab;
+  Lab lab() {
+    if (lab == null) {
+      throw new LabException("the lab is not running");
     }
+    return lab;
+  }
 
-    /** Sets a lab with several clusters, whose host becomes the {@link #lab}. */
-    void setClusters(MultiClusterLab started) {
-        clusters = started;
-        lab = started.host();
-    }
+  /** Sets a lab with several clusters, whose host becomes the {@link #lab}. */
+  void setClusters(MultiClusterLab started) {
+    clusters = started;
+    lab = started.host();
+  }
 
-    MultiClusterLab clusters() {
-        if (clusters == null) {
-            throw new LabException("no lab with several clusters is running");
-        }
-        return clusters;
+  MultiClusterLab clusters() {
+    if (clusters == null) {
+      throw new LabException("no lab with several clusters is running");
     }
+    return clusters;
+  }
 
-    /** Returns the lab of each cluster. */
-    List<Lab> labs() {
-        var labs = new ArrayList<>(List.of(lab()));
-        if (clusters != null) {
-            labs.addAll(clusters.members().stream().map(clusters::cluster).toList());
-        }
-        return labs;
+  /** Returns the lab of each cluster. */
+  List<Lab> labs() {
+    var labs = new ArrayList<>(List.of(lab()));
+    if (clusters != null) {
+      labs.addAll(clusters.members().stream().map(clusters::cluster).toList());
     }
+    return labs;
+  }
 
-    ClearTextCounters counters() {
-        return clusters == null ? lab().counters() : clusters.counters();
-    }
+  ClearTextCounters counters() {
+    return clusters == null ? lab().counters() : clusters.counters();
+  }
 
-    void setService(NearestEndpointStep.DemoService demoService) {
-        service = demoService;
-    }
+  void setService(NearestEndpointStep.DemoService demoService) {
+    service = demoService;
+  }
 
-    /** Returns the demo's ClusterIP Service, or null if no step has created it. */
-    NearestEndpointStep.@Nullable DemoService service() {
-        return service;
-    }
+  /** Returns the demo's ClusterIP Service, or null if no step has created it. */
+  NearestEndpointStep.@Nullable DemoService service() {
+    return service;
+  }
 
-    DemoNodePairs pairs() {
-        return new DemoNodePairs(lab().topology(), lab().fabric());
-    }
+  DemoNodePairs pairs() {
+    return new DemoNodePairs(lab().topology(), lab().fabric());
+  }
 
-    List<Pinger> ping(List<PingStream> flows) {
-        var pingers = flows.stream().map(PingStream::start).toList();
-        activePingers.addAll(pingers);
-        return pingers;
-    }
+  List<Pinger> ping(List<PingStream> flows) {
+    var pingers = flows.stream().map(PingStream::start).toList();
+    activePingers.addAll(pingers);
+    return pingers;
+  }
 
-    /** Kills any ping processes that a failed step left running. */
-    void killPingers() {
-        activePingers.forEach(Pinger::close);
-        activePingers.clear();
-    }
+  /** Kills any ping processes that a failed step left running. */
+  void killPingers() {
+    activePingers.forEach(Pinger::close);
+    activePingers.clear();
+  }
 
-    /**
-     * Stops the pingers, adds their results to the totals and returns their reports.
-     *
-     * @throws LabException if a flow lost a ping or sent none; the message lists those flows
-     */
-    List<PingReport> stopAndRequireNoLoss(List<Pinger> pingers) {
-        var reports = Pinger.stop(pingers);
-        reports.forEach(report -> addPingCounts(report.sent(), report.lost()));
-        var failed = reports.stream().filter(one -> one.lost() > 0 || one.sent() == 0).toList();
-        if (!failed.isEmpty()) {
-            throw new LabException(
-                    "pings were lost:\n    "
-                            + String.join(
-                                    "\n    ", failed.stream().map(PingReport::toString).toList()));
-        }
-        return reports;
+  /**
+   * Stops the pingers, adds their results to the totals and returns their reports.
+   *
+   * @throws LabException if a flow lost a ping or sent none; the message lists those flows
+   */
+  List<PingReport> stopAndRequireNoLoss(List<Pinger> pingers) {
+    var reports = Pinger.stop(pingers);
+    reports.forEach(report -> addPingCounts(report.sent(), report.lost()));
+    var failed = reports.stream().filter(one -> one.lost() > 0 || one.sent() == 0).toList();
+    if (!failed.isEmpty()) {
+      throw new LabException(
+          "pings were lost:\n    "
+              + String.join("\n    ", failed.stream().map(PingReport::toString).toList()));
     }
+    return reports;
+  }
 
-    void addPingCounts(long moreSent, long moreLost) {
-        sent += moreSent;
-        lost += moreLost;
-    }
+  void addPingCounts(long moreSent, long moreLost) {
+    sent += moreSent;
+    lost += moreLost;
+  }
 
-    static int totalSent(List<PingReport> reports) {
-        return reports.stream().mapToInt(PingReport::sent).sum();
-    }
+  static int totalSent(List<PingReport> reports) {
+    return reports.stream().mapToInt(PingReport::sent).sum();
+  }
 
-    static long longestGap(List<PingReport> reports) {
-        return reports.stream().mapToLong(PingReport::longestGapMillis).max().orElse(0);
-    }
+  static long longestGap(List<PingReport> reports) {
+    return reports.stream().mapToLong(PingReport::longestGapMillis).max().orElse(0);
+  }
 
-    long sent() {
-        return sent;
-    }
+  long sent() {
+    return sent;
+  }
 
-    long lost() {
-        return lost;
-    }
+  long lost() {
+    return lost;
+  }
 }

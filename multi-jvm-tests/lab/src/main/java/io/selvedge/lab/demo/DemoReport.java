@@ -20,43 +20,43 @@ import java.util.Map;
  * @param lost the number of those pings that received no reply
  */
 record DemoReport(List<Result> steps, long clearTextPackets, long sent, long lost) {
-    DemoReport {
-        steps = List.copyOf(steps);
-    }
+  DemoReport {
+    steps = List.copyOf(steps);
+  }
 
-    /** The result of one demo step. */
-    record Result(String name, boolean ok, double seconds, String detail) {}
+  /** The result of one demo step. */
+  record Result(String name, boolean ok, double seconds, String detail) {}
 
-    boolean ok() {
-        return clearTextPackets == 0 && lost == 0 && steps.stream().allMatch(Result::ok);
-    }
+  boolean ok() {
+    return clearTextPackets == 0 && lost == 0 && steps.stream().allMatch(Result::ok);
+  }
 
-    String json() {
-        var all = new LinkedHashMap<String, Object>();
-        all.put("ok", ok());
-        all.put("steps", steps.stream().map(DemoReport::map).toList());
-        all.put("clearTextPackets", clearTextPackets);
-        var pings = new LinkedHashMap<String, Object>();
-        pings.put("sent", sent);
-        pings.put("lost", lost);
-        all.put("pings", pings);
-        return Json.pretty(all);
-    }
+  String json() {
+    var all = new LinkedHashMap<String, Object>();
+    all.put("ok", ok());
+    all.put("steps", steps.stream().map(DemoReport::map).toList());
+    all.put("clearTextPackets", clearTextPackets);
+    var pings = new LinkedHashMap<String, Object>();
+    pings.put("sent", sent);
+    pings.put("lost", lost);
+    all.put("pings", pings);
+    return Json.pretty(all);
+  }
 
-    void write(Path file) {
-        try {
-            Files.writeString(file, json());
-        } catch (IOException failed) {
-            throw new LabException("failed to write the report to " + file + ": " + failed, failed);
-        }
+  void write(Path file) {
+    try {
+      Files.writeString(file, json());
+    } catch (IOException failed) {
+      throw new LabException("failed to write the report to " + file + ": " + failed, failed);
     }
+  }
 
-    private static Map<String, Object> map(Result step) {
-        var map = new LinkedHashMap<String, Object>();
-        map.put("name", step.name());
-        map.put("ok", step.ok());
-        map.put("seconds", step.seconds());
-        map.put("detail", step.detail());
-        return map;
-    }
+  private static Map<String, Object> map(Result step) {
+    var map = new LinkedHashMap<String, Object>();
+    map.put("name", step.name());
+    map.put("ok", step.ok());
+    map.put("seconds", step.seconds());
+    map.put("detail", step.detail());
+    return map;
+  }
 }

@@ -13,36 +13,36 @@ import org.jspecify.annotations.Nullable;
 /** A named stream of pings from a network namespace to an address. */
 record PingStream(String name, Netns from, @Nullable String source, String to) {
 
-    Pinger start() {
-        return Pinger.start(name, from, source, to);
-    }
+  Pinger start() {
+    return Pinger.start(name, from, source, to);
+  }
 
-    static PingStream betweenPods(Lab lab, String from, String to) {
-        return new PingStream(from + "->" + to, lab.netns(from), null, lab.podAddress(to));
-    }
+  static PingStream betweenPods(Lab lab, String from, String to) {
+    return new PingStream(from + "->" + to, lab.netns(from), null, lab.podAddress(to));
+  }
 
-    static PingStream betweenFabricAddresses(Lab lab, String from, String to) {
-        return new PingStream(
-                from + "=>" + to,
-                lab.netns(from),
-                lab.fabric().member(from).fabricAddress(),
-                lab.fabric().member(to).fabricAddress());
-    }
+  static PingStream betweenFabricAddresses(Lab lab, String from, String to) {
+    return new PingStream(
+        from + "=>" + to,
+        lab.netns(from),
+        lab.fabric().member(from).fabricAddress(),
+        lab.fabric().member(to).fabricAddress());
+  }
 
-    /**
-     * Returns two flows for each node pair: one between their pods, and one in the opposite
-     * direction between their fabric addresses.
-     */
-    static List<PingStream> of(Lab lab, Collection<DemoNodePairs.Pair> pairs) {
-        var flows = new ArrayList<PingStream>();
-        for (var pair : pairs) {
-            flows.add(betweenPods(lab, firstPod(lab, pair.a()), firstPod(lab, pair.b())));
-            flows.add(betweenFabricAddresses(lab, pair.b(), pair.a()));
-        }
-        return flows;
+  /**
+   * Returns two flows for each node pair: one between their pods, and one in the opposite direction
+   * between their fabric addresses.
+   */
+  static List<PingStream> of(Lab lab, Collection<DemoNodePairs.Pair> pairs) {
+    var flows = new ArrayList<PingStream>();
+    for (var pair : pairs) {
+      flows.add(betweenPods(lab, firstPod(lab, pair.a()), firstPod(lab, pair.b())));
+      flows.add(betweenFabricAddresses(lab, pair.b(), pair.a()));
     }
+    return flows;
+  }
 
-    static String firstPod(Lab lab, String node) {
-        return lab.topology().podsOf(node).getFirst().name();
-    }
+  static String firstPod(Lab lab, String node) {
+    return lab.topology().podsOf(node).getFirst().name();
+  }
 }

@@ -15,47 +15,44 @@ import java.util.List;
  * traffic must use the relay.
  */
 record StartLabStep(LabSession session, Path manifests) implements DemoStep {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    @Override
-    public String name() {
-        return "start the nodes with direct paths between edges blocked";
+  @Override
+  public String name() {
+    return "start the nodes with direct paths between edges blocked";
+  }
+
+  @Override
+  public String run(DemoContext context) {
+    var lab =
+        session.up(
+            manifests,
+            (topology, fabric) ->
+                new DemoNodePairs(topology, fabric)
+                    .direct().stream().map(DemoNodePairs.Pair::cut).toList(),
+            TIMEOUT);
+    context.setLab(lab);
+    if (!Await.until(
+        TIMEOUT, () -> lab.unhealthyNodes().isEmpty() && notRelayed(context).isEmpty())) {
+      throw new LabException(
+          ("the fabric did not converge within %d s; unhealthy nodes: %s;"
+                  + " pairs not using the relay: %s")
+              .formatted(TIMEOUT.toSeconds(), lab.unhealthyNodes(), notRelayed(context)));
     }
+    return "all nodes were healthy %.1f s after they started"
+        .formatted(session.sinceStart().toMillis() / 1000.0);
+  }
 
-    @Override
-    public String run(DemoContext context) {
-        var lab =
-                session.up(
-                        manifests,
-                        (topology, fabric) ->
-                                new DemoNodePairs(topology, fabric)
-                                        .direct().stream().map(DemoNodePairs.Pair::cut).toList(),
-                        TIMEOUT);
-        context.setLab(lab);
-        if (!Await.until(
-                TIMEOUT, () -> lab.unhealthyNodes().isEmpty() && notRelayed(context).isEmpty())) {
-            throw new LabException(
-                    ("the fabric did not converge within %d s; unhealthy nodes: %s;"
-                                    + " pairs not using the relay: %s")
-                            .formatted(
-                                    TIMEOUT.toSeconds(),
-                                    lab.unhealthyNodes(),
-                                    notRelayed(context)));
+  private static List<String> notRelayed(DemoContext context) {
+    var mismatches = new ArrayList<String>();
+    for (var pair : context.pairs().direct()) {
+      for (var direction : List.of(pair, new DemoNodePairs.Pair(pair.b(), pair.a()))) {
+        var path = TunnelPathReader.of(context.lab(), direction);
+        if (!path.equals("relay")) {
+          mismatches.add("%s %s".formatted(direction, path));
         }
-        return "all nodes were healthy %.1f s after they started"
-                .formatted(session.sinceStart().toMillis() / 1000.0);
+      }
     }
-
-    private static List<String> notRelayed(DemoContext context) {
-        var mismatches = new ArrayList<String>();
-        for (var pair : context.pairs().direct()) {
-            for (var direction : List.of(pair, new DemoNodePairs.Pair(pair.b(), pair.a()))) {
-                var path = TunnelPathReader.of(context.lab(), direction);
-                if (!path.equals("relay")) {
-                    mismatches.add("%s %s".formatted(direction, path));
-                }
-            }
-        }
-        return mismatches;
-    }
+    return mismatches;
+  }
 }

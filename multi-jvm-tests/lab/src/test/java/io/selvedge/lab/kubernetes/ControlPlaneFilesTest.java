@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ControlPlaneFilesTest {
-    @TempDir private Path temp = Path.of("");
+  @TempDir private Path temp = Path.of("");
 
-    @Test
-    void restrictsKeyDirectoryToOwner() throws IOException {
-        var open = Files.createDirectory(temp.resolve("open"));
-        Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
-        for (var directory : List.of(open, temp.resolve("new"))) {
-            ControlPlaneFiles.create(directory, 6443);
-            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
-                    .isEqualTo("rwx------");
-        }
+  @Test
+  void restrictsKeyDirectoryToOwner() throws IOException {
+    var open = Files.createDirectory(temp.resolve("open"));
+    Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
+    for (var directory : List.of(open, temp.resolve("new"))) {
+      ControlPlaneFiles.create(directory, 6443);
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
+          .isEqualTo("rwx------");
     }
+  }
 }

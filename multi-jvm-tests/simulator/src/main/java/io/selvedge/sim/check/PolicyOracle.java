@@ -28,106 +28,104 @@ import java.util.TreeMap;
  * logic with the production code, and may allow more than that code but never less.
  */
 final class PolicyOracle {
-    private final RecordPublicKey authority;
-    private final Map<Bytes, Optional<DecodedRecord>> decodeCache = new HashMap<>();
+  private final RecordPublicKey authority;
+  private final Map<Bytes, Optional<DecodedRecord>> decodeCache = new HashMap<>();
 
-    PolicyOracle(RecordPublicKey authority) {
-        this.authority = authority;
+  PolicyOracle(RecordPublicKey authority) {
+    this.authority = authority;
+  }
+
+  /**
+   * The traffic and keys that a node's stored records authorize.
+   *
+   * @param pairs the pairs of pod CIDRs between which the node may forward packets
+   * @param revoked the revoked keys
+   * @param grants the grants that have not been revoked, by node
+   */
+  record Policy(
+      Set<AllowedCidrPair> pairs, Set<RecordPublicKey> revoked, Map<Subject, NodeGrant> grants) {}
+
+  Policy read(Subject self, IndexedRecordSet stored) {
+    var authorityRecords = authorityRecords(stored);
+    var revoked = new HashSet<RecordPublicKey>();
+    var grants = new TreeMap<Subject, NodeGrant>();
+    var members = new TreeMap<String, Community>();
+    for (var decoded : authorityRecords) {
+      if (decoded.payload() instanceof Revocation(var key, _, _)) {
+        revoked.add(key);
+      }
     }
-
-    /**
-     * The traffic and keys that a node's stored records authorize.
-     *
-     * @param pairs the pairs of pod CIDRs between which the node may forward packets
-     * @param revoked the revoked keys
-     * @param grants the grants that have not been revoked, by node
-     */
-    record Policy(
-            Set<AllowedCidrPair> pairs,
-            Set<RecordPublicKey> revoked,
-            Map<Subject, NodeGrant> grants) {}
-
-    Policy read(Subject self, IndexedRecordSet stored) {
-        var authorityRecords = authorityRecords(stored);
-        var revoked = new HashSet<RecordPublicKey>();
-        var grants = new TreeMap<Subject, NodeGrant>();
-        var members = new TreeMap<String, Community>();
-        for (var decoded : authorityRecords) {
-            if (decoded.payload() instanceof Revocation(var key, _, _)) {
-                revoked.add(key);
-            }
-        }
-        for (var decoded : authorityRecords) {
-            switch (decoded.payload()) {
-                case NodeGrant grant when !revoked.contains(grant.recordKey()) ->
-                        grants.put(decoded.header().subject(), grant);
-                case Community community -> members.put(community.name(), community);
-                default -> {}
-            }
-        }
-        var pairs = new HashSet<AllowedCidrPair>();
-        var own = grants.get(self);
-        if (own != null) {
-            grants.forEach((a, from) ->
-                    grants.forEach((b, to) -> {
-                        boolean involvesSelf =
-                                a.equals(self)
-                                        || b.equals(self)
-                                        || own.isConnector()
-                                        || (own.isRelay() && from.isEdge() && to.isEdge());
-                        if (involvesSelf && mayCommunicate(a, from, b, to, members)) {
-                            addPairs(pairs, from, to);
-                        }
-                    }));
-        }
-        return new Policy(pairs, revoked, grants);
+    for (var decoded : authorityRecords) {
+      switch (decoded.payload()) {
+        case NodeGrant grant when !revoked.contains(grant.recordKey()) ->
+            grants.put(decoded.header().subject(), grant);
+        case Community community -> members.put(community.name(), community);
+        default -> {}
+      }
     }
-
-    /**
-     * Returns the stored records that the authority has signed. If several conflicting records have
-     * the same record identifier (slot), all of them are omitted.
-     */
-    private List<DecodedRecord> authorityRecords(IndexedRecordSet stored) {
-        var bySlot = new HashMap<Object, List<SignedRecord>>();
-        for (var record : stored.records()) {
-            if (record.header().writer().equals(authority)) {
-                bySlot.computeIfAbsent(record.slot(), _ -> new ArrayList<>()).add(record);
+    var pairs = new HashSet<AllowedCidrPair>();
+    var own = grants.get(self);
+    if (own != null) {
+      grants.forEach((a, from) ->
+          grants.forEach((b, to) -> {
+            boolean involvesSelf =
+                a.equals(self)
+                    || b.equals(self)
+                    || own.isConnector()
+                    || (own.isRelay() && from.isEdge() && to.isEdge());
+            if (involvesSelf && mayCommunicate(a, from, b, to, members)) {
+              addPairs(pairs, from, to);
             }
-        }
-        var authorityRecords = new ArrayList<DecodedRecord>();
-        for (var records : bySlot.values()) {
-            if (records.size() == 1) {
-                var record = records.getFirst();
-                decodeCache
-                        .computeIfAbsent(record.hash(), _ -> record.decode())
-                        .ifPresent(authorityRecords::add);
-            }
-        }
-        return authorityRecords;
+          }));
     }
+    return new Policy(pairs, revoked, grants);
+  }
 
-    private static boolean mayCommunicate(
-            Subject a, NodeGrant from, Subject b, NodeGrant to, Map<String, Community> members) {
-        if (a.equals(b) || !from.isEdge() || !to.isEdge()) {
-            return true;
-        }
-        for (var community : from.communities()) {
-            var listed = members.get(community);
-            if (to.communities().contains(community)
-                    && listed != null
-                    && listed.members().contains(a)
-                    && listed.members().contains(b)) {
-                return true;
-            }
-        }
-        return false;
+  /**
+   * Returns the stored records that the authority has signed. If several conflicting records have
+   * the same record identifier (slot), all of them are omitted.
+   */
+  private List<DecodedRecord> authorityRecords(IndexedRecordSet stored) {
+    var bySlot = new HashMap<Object, List<SignedRecord>>();
+    for (var record : stored.records()) {
+      if (record.header().writer().equals(authority)) {
+        bySlot.computeIfAbsent(record.slot(), _ -> new ArrayList<>()).add(record);
+      }
     }
+    var authorityRecords = new ArrayList<DecodedRecord>();
+    for (var records : bySlot.values()) {
+      if (records.size() == 1) {
+        var record = records.getFirst();
+        decodeCache
+            .computeIfAbsent(record.hash(), _ -> record.decode())
+            .ifPresent(authorityRecords::add);
+      }
+    }
+    return authorityRecords;
+  }
 
-    private static void addPairs(Set<AllowedCidrPair> pairs, NodeGrant from, NodeGrant to) {
-        for (Cidr source : from.podCidrs()) {
-            for (Cidr destination : to.podCidrs()) {
-                pairs.add(new AllowedCidrPair(source, destination));
-            }
-        }
+  private static boolean mayCommunicate(
+      Subject a, NodeGrant from, Subject b, NodeGrant to, Map<String, Community> members) {
+    if (a.equals(b) || !from.isEdge() || !to.isEdge()) {
+      return true;
     }
+    for (var community : from.communities()) {
+      var listed = members.get(community);
+      if (to.communities().contains(community)
+          && listed != null
+          && listed.members().contains(a)
+          && listed.members().contains(b)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static void addPairs(Set<AllowedCidrPair> pairs, NodeGrant from, NodeGrant to) {
+    for (Cidr source : from.podCidrs()) {
+      for (Cidr destination : to.podCidrs()) {
+        pairs.add(new AllowedCidrPair(source, destination));
+      }
+    }
+  }
 }

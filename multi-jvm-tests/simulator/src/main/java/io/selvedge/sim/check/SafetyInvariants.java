@@ -39,389 +39,382 @@ import java.util.function.Supplier;
  * Throws {@link InvariantViolation} when an invariant is violated.
  */
 public final class SafetyInvariants implements InvariantObserver {
-    private final SimulatedFabric world;
-    private final List<PolicyOracle> oracles = new ArrayList<>();
-    private final ClusterSetInvariants clusterSet;
-    private final DnsChecks dnsChecks;
-    private final NetworkPolicyChecks policyChecks;
-    private final PacketInvariants packetChecks;
-    private final ConnectivityInvariant connectivity;
-    private final List<AddressInvariants> addresses = new ArrayList<>();
-    private final List<TrackedNode> nodes = new ArrayList<>();
-    private final Map<RecordPublicKey, SimNode> byKey = new HashMap<>();
+  private final SimulatedFabric world;
+  private final List<PolicyOracle> oracles = new ArrayList<>();
+  private final ClusterSetInvariants clusterSet;
+  private final DnsChecks dnsChecks;
+  private final NetworkPolicyChecks policyChecks;
+  private final PacketInvariants packetChecks;
+  private final ConnectivityInvariant connectivity;
+  private final List<AddressInvariants> addresses = new ArrayList<>();
+  private final List<TrackedNode> nodes = new ArrayList<>();
+  private final Map<RecordPublicKey, SimNode> byKey = new HashMap<>();
 
-    /** The state that the invariant checks track for one simulated node. */
-    private static final class TrackedNode {
-        /**
-         * The highest version of each record that the node has ever stored on disk, keyed by the
-         * record's identifier (slot).
-         */
-        private final Map<RecordSlot, RecordVersion> versions = new HashMap<>();
+  /** The state that the invariant checks track for one simulated node. */
+  private static final class TrackedNode {
+    /**
+     * The highest version of each record that the node has ever stored on disk, keyed by the
+     * record's identifier (slot).
+     */
+    private final Map<RecordSlot, RecordVersion> versions = new HashMap<>();
 
-        private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
-
-        /**
-         * The pairs of pod CIDRs between which the node may currently forward packets. A pair whose
-         * authorization was withdrawn stays in the set until the node has applied the resulting
-         * configuration.
-         */
-        private final Set<AllowedCidrPair> allowed = new HashSet<>();
-
-        /** The other clusters whose admissions the node stores. */
-        private Set<Integer> knownClusters = Set.of();
-
-        /** The known clusters for which the node has applied a plan, and so must fail closed. */
-        private final Set<Integer> protectedClusters = new HashSet<>();
-
-        private long changes;
-    }
-
-    public SafetyInvariants(SimulatedFabric world) {
-        this.world = world;
-        this.clusterSet = new ClusterSetInvariants(world);
-        for (var cluster : world.clusters()) {
-            oracles.add(new PolicyOracle(cluster.authorityKey()));
-            addresses.add(new AddressInvariants());
-        }
-        this.dnsChecks = new DnsChecks(world);
-        this.policyChecks = new NetworkPolicyChecks(world);
-        this.packetChecks = new PacketInvariants(world);
-        this.connectivity = new ConnectivityInvariant(world, packetChecks);
-        for (var node : world.nodes()) {
-            nodes.add(new TrackedNode());
-            byKey.put(node.signer().key(), node);
-        }
-    }
-
-    @Override
-    public void onStoreOpened(SimNode node) {
-        var versions = new HashMap<RecordSlot, RecordVersion>();
-        node.records().records().forEach(record -> versions.put(record.slot(), record.version()));
-        trackingOf(node)
-                .versions
-                .forEach((slot, version) -> {
-                    var now = versions.get(slot);
-                    check(
-                            now != null && now.compareTo(version) >= 0,
-                            "record versions never decrease",
-                            () ->
-                                    ("node %d had stored %s at version %s, but has"
-                                                    + " version %s after its restart")
-                                            .formatted(node.number(), slot, version, now));
-                });
-        trackingOf(node).versions.putAll(versions);
-    }
-
-    @Override
-    public void onDiskLost(SimNode node) {
-        trackingOf(node).versions.clear();
-        policyChecks.onDiskLost(node);
-    }
-
-    @Override
-    public void onPoliciesRead(PolicyIntent read, boolean dataLost) {
-        policyChecks.checkRead(read, dataLost);
-    }
-
-    @Override
-    public void onAuthorityUpdated() {
-        world.clusters()
-                .forEach(each -> addresses.get(each.number()).check(each.authority().history()));
-    }
-
-    @Override
-    public void onStored(SimNode node, List<SignedRecord> records) {
-        var versions = trackingOf(node).versions;
-        for (var record : records) {
-            var before = versions.put(record.slot(), record.version());
-            check(
-                    before == null || record.version().compareTo(before) >= 0,
-                    "record versions never decrease",
-                    () ->
-                            ("node %d had stored version %s, but accepted the older" + " record %s")
-                                    .formatted(node.number(), before, record));
-            check(
-                    world.signatures().isKnown(record),
-                    "no plan from forged records",
-                    () -> "node %d accepted a forged record: %s".formatted(node.number(), record));
-        }
-        var conflict = world.signatures().equivocation();
-        check(conflict == null, "no version is signed twice", () -> String.valueOf(conflict));
-    }
+    private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
 
     /**
-     * Stops checking the versions of records that the node is about to delete. This must happen
-     * before the deletion, because the records may be gone even if the disk reports an error.
+     * The pairs of pod CIDRs between which the node may currently forward packets. A pair whose
+     * authorization was withdrawn stays in the set until the node has applied the resulting
+     * configuration.
      */
-    @Override
-    public void beforeDelete(SimNode node, List<SignedRecord> records) {
-        records.forEach(record -> trackingOf(node).versions.remove(record.slot()));
-    }
+    private final Set<AllowedCidrPair> allowed = new HashSet<>();
 
-    /**
-     * Checks that a node writes each record to disk before sending it. Otherwise a crash could lose
-     * a record that peers already have, and the node could then sign different content with the
-     * same version.
-     */
-    @Override
-    public void beforeSend(SimNode node, Bytes datagram) {
-        var versions = trackingOf(node).versions;
-        for (var record : pushedRecords(datagram)) {
-            var storedVersion = versions.get(record.slot());
-            check(
-                    storedVersion != null && storedVersion.compareTo(record.version()) >= 0,
-                    "records are stored before they are sent",
-                    () -> "node %d sent %s before storing it".formatted(node.number(), record));
-        }
-    }
+    /** The other clusters whose admissions the node stores. */
+    private Set<Integer> knownClusters = Set.of();
 
-    private static List<SignedRecord> pushedRecords(Bytes datagram) {
-        try {
-            if (!(SignedDatagram.parse(datagram).message((_, _, _) -> true)
-                    instanceof GossipMessage.Push(var bodies))) {
-                return List.of();
-            }
-            var records = new ArrayList<SignedRecord>();
-            for (var body : bodies) {
-                records.add(SignedRecord.parse(body));
-            }
-            return records;
-        } catch (MalformedRecordException unreadable) {
-            throw new InvariantViolation(
-                    "no malformed message is sent", String.valueOf(unreadable.getMessage()));
-        }
-    }
+    /** The known clusters for which the node has applied a plan, and so must fail closed. */
+    private final Set<Integer> protectedClusters = new HashSet<>();
 
-    @Override
-    public void onViewUpdated(SimNode node, View view) {
-        var tracked = trackingOf(node);
-        tracked.policy = oracles.get(node.cluster().number()).read(node.subject(), node.records());
-        if (world.clusters().size() > 1) {
-            var stored = clusterSet.read(node);
-            tracked.policy.pairs().addAll(stored.pairs());
-            tracked.knownClusters = stored.clusters();
-            tracked.protectedClusters.retainAll(stored.clusters());
-            clusterSet.checkLimits(node, view.clusterSet());
-        }
-        tracked.allowed.addAll(tracked.policy.pairs());
-        AddressInvariants.check(node.number(), view);
-    }
+    private long changes;
+  }
 
-    @Override
-    public void onPlanned(SimNode node, Plan plan) {
-        var policy = trackingOf(node).policy;
-        for (var peer : plan.peers().keySet()) {
-            var grant = policy.grants().get(peer);
-            check(
-                    grant != null,
-                    "no revoked key is used",
-                    () ->
-                            ("the plan of node %d contains peer %s, which is revoked"
-                                            + " or has no grant")
-                                    .formatted(node.number(), peer));
-        }
-        plan.ip().values().forEach(each -> checkReason(node, each));
-        plan.filter().values().forEach(each -> checkReason(node, each));
-        plan.cni().values().forEach(each -> checkReason(node, each));
-        plan.relay().values().forEach(each -> checkReason(node, each));
-        plan.direct().values().forEach(each -> checkReason(node, each));
-        plan.peers().values().forEach(each -> checkReason(node, each.reason(), each.name()));
+  public SafetyInvariants(SimulatedFabric world) {
+    this.world = world;
+    this.clusterSet = new ClusterSetInvariants(world);
+    for (var cluster : world.clusters()) {
+      oracles.add(new PolicyOracle(cluster.authorityKey()));
+      addresses.add(new AddressInvariants());
     }
+    this.dnsChecks = new DnsChecks(world);
+    this.policyChecks = new NetworkPolicyChecks(world);
+    this.packetChecks = new PacketInvariants(world);
+    this.connectivity = new ConnectivityInvariant(world, packetChecks);
+    for (var node : world.nodes()) {
+      nodes.add(new TrackedNode());
+      byKey.put(node.signer().key(), node);
+    }
+  }
 
-    private void checkReason(SimNode node, PlannedResource<?> planned) {
-        checkReason(node, planned.reason(), planned.resource());
-    }
+  @Override
+  public void onStoreOpened(SimNode node) {
+    var versions = new HashMap<RecordSlot, RecordVersion>();
+    node.records().records().forEach(record -> versions.put(record.slot(), record.version()));
+    trackingOf(node)
+        .versions
+        .forEach((slot, version) -> {
+          var now = versions.get(slot);
+          check(
+              now != null && now.compareTo(version) >= 0,
+              "record versions never decrease",
+              () ->
+                  ("node %d had stored %s at version %s, but has" + " version %s after its restart")
+                      .formatted(node.number(), slot, version, now));
+        });
+    trackingOf(node).versions.putAll(versions);
+  }
 
-    /**
-     * Checks that an entry in a node's plan (its desired host configuration) is derived only from
-     * records whose signers were authorized to write them.
-     */
-    private void checkReason(SimNode node, PlanReason reason, Object resource) {
-        for (var record : reason.records()) {
-            boolean authorized =
-                    world.signatures().writersOf(record).stream()
-                            .anyMatch(writer -> maySign(writer, record, node));
-            check(
-                    authorized,
-                    "no plan from untrusted records",
-                    () ->
-                            ("node %d planned %s based on %s, which no authorized"
-                                            + " writer has signed")
-                                    .formatted(node.number(), resource, record));
-        }
-    }
+  @Override
+  public void onDiskLost(SimNode node) {
+    trackingOf(node).versions.clear();
+    policyChecks.onDiskLost(node);
+  }
 
-    private boolean maySign(RecordPublicKey writer, String record, SimNode reader) {
-        var type = record.substring(0, record.indexOf(' ') + 1);
-        if (type.equals("Endpoint ") || type.equals("NatMapping ")) {
-            var node = byKey.get(writer);
-            return node != null && record.startsWith(type + node.subject() + "@");
-        }
-        if (record.startsWith("Observation ")) {
-            var node = byKey.get(writer);
-            return node != null && world.scenario().isConnector(node.number());
-        }
-        if (type.equals(RecordType.EXPORTED_SERVICE + " ")
-                || type.equals(RecordType.EXPORTED_EDGE + " ")) {
-            var node = byKey.get(writer);
-            return node != null
-                    && world.scenario().isConnector(node.number())
-                    && record.startsWith(type + node.cluster().name() + "/");
-        }
-        // ClusterSetInvariants checks the content of the records of other clusters.
-        boolean fromAnyCluster =
-                type.equals(RecordType.CLUSTER_ADMISSION + " ")
-                        || type.equals(RecordType.CLUSTER_PROFILE + " ");
-        return fromAnyCluster
-                ? world.clusters().stream().anyMatch(each -> each.authorityKey().equals(writer))
-                : writer.equals(reader.cluster().authorityKey());
-    }
+  @Override
+  public void onPoliciesRead(PolicyIntent read, boolean dataLost) {
+    policyChecks.checkRead(read, dataLost);
+  }
 
-    @Override
-    public void onPlanApplied(SimNode node, Plan plan) {
-        var tracked = trackingOf(node);
-        if (!node.host().hasFalseSuccess() && isLatest(node, plan)) {
-            tracked.allowed.retainAll(tracked.policy.pairs());
-            tracked.protectedClusters.addAll(tracked.knownClusters);
-        }
-        tracked.changes = -1;
-    }
+  @Override
+  public void onAuthorityUpdated() {
+    world
+        .clusters()
+        .forEach(each -> addresses.get(each.number()).check(each.authority().history()));
+  }
 
-    private static boolean isLatest(SimNode node, Plan plan) {
-        var process = node.process();
-        return process != null && plan.equals(process.latestPlan());
+  @Override
+  public void onStored(SimNode node, List<SignedRecord> records) {
+    var versions = trackingOf(node).versions;
+    for (var record : records) {
+      var before = versions.put(record.slot(), record.version());
+      check(
+          before == null || record.version().compareTo(before) >= 0,
+          "record versions never decrease",
+          () ->
+              ("node %d had stored version %s, but accepted the older" + " record %s")
+                  .formatted(node.number(), before, record));
+      check(
+          world.signatures().isKnown(record),
+          "no plan from forged records",
+          () -> "node %d accepted a forged record: %s".formatted(node.number(), record));
     }
+    var conflict = world.signatures().equivocation();
+    check(conflict == null, "no version is signed twice", () -> String.valueOf(conflict));
+  }
 
-    /**
-     * Checks that a node has no usable IKE SA with a revoked peer once it has applied its latest
-     * configuration and updated its tunnels.
-     */
-    @Override
-    public void onPathsReconciled(SimNode node, Plan pathPlan) {
-        var process = node.process();
-        if (process == null || node.host().hasFalseSuccess()) {
-            return;
-        }
-        var plan = process.latestPlan();
-        if (!pathPlan.equals(plan)
-                || !pathPlan.equals(process.appliedPlan())
-                || node.replica() == null) {
-            return;
-        }
-        var revoked = trackingOf(node).policy.revoked();
-        if (revoked.isEmpty()) {
-            return;
-        }
-        var keys = new HashSet<String>();
-        for (var other : world.nodes()) {
-            if (revoked.contains(other.signer().key())) {
-                keys.add("n" + other.number());
-            }
-        }
-        for (var daemon : node.host().daemons()) {
-            daemon.sas().forEach(sa -> checkNotRevoked(node, sa, keys));
-        }
-    }
+  /**
+   * Stops checking the versions of records that the node is about to delete. This must happen
+   * before the deletion, because the records may be gone even if the disk reports an error.
+   */
+  @Override
+  public void beforeDelete(SimNode node, List<SignedRecord> records) {
+    records.forEach(record -> trackingOf(node).versions.remove(record.slot()));
+  }
 
-    private static void checkNotRevoked(SimNode node, SimIkeSa sa, Set<String> revokedIds) {
-        boolean own = revokedIds.contains("n" + node.number());
-        check(
-                own || !sa.isUsable() || !revokedIds.contains(sa.connection().remoteId()),
-                "no revoked key is used",
-                () ->
-                        "node %d still has an IKE SA with the revoked peer %s"
-                                .formatted(node.number(), sa.connection().remoteId()));
+  /**
+   * Checks that a node writes each record to disk before sending it. Otherwise a crash could lose a
+   * record that peers already have, and the node could then sign different content with the same
+   * version.
+   */
+  @Override
+  public void beforeSend(SimNode node, Bytes datagram) {
+    var versions = trackingOf(node).versions;
+    for (var record : pushedRecords(datagram)) {
+      var storedVersion = versions.get(record.slot());
+      check(
+          storedVersion != null && storedVersion.compareTo(record.version()) >= 0,
+          "records are stored before they are sent",
+          () -> "node %d sent %s before storing it".formatted(node.number(), record));
     }
+  }
 
-    @Override
-    public void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {
-        new ServiceChecks(world).check(node, update);
+  private static List<SignedRecord> pushedRecords(Bytes datagram) {
+    try {
+      if (!(SignedDatagram.parse(datagram).message((_, _, _) -> true)
+          instanceof GossipMessage.Push(var bodies))) {
+        return List.of();
+      }
+      var records = new ArrayList<SignedRecord>();
+      for (var body : bodies) {
+        records.add(SignedRecord.parse(body));
+      }
+      return records;
+    } catch (MalformedRecordException unreadable) {
+      throw new InvariantViolation(
+          "no malformed message is sent", String.valueOf(unreadable.getMessage()));
     }
+  }
 
-    @Override
-    public void onDnsUpdated(
-            SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {
-        dnsChecks.check(node, update, facts);
+  @Override
+  public void onViewUpdated(SimNode node, View view) {
+    var tracked = trackingOf(node);
+    tracked.policy = oracles.get(node.cluster().number()).read(node.subject(), node.records());
+    if (world.clusters().size() > 1) {
+      var stored = clusterSet.read(node);
+      tracked.policy.pairs().addAll(stored.pairs());
+      tracked.knownClusters = stored.clusters();
+      tracked.protectedClusters.retainAll(stored.clusters());
+      clusterSet.checkLimits(node, view.clusterSet());
     }
+    tracked.allowed.addAll(tracked.policy.pairs());
+    AddressInvariants.check(node.number(), view);
+  }
 
-    @Override
-    public void onExportsUpdated(SimNode node, TrustedExports exports) {
-        clusterSet.checkLimits(node, exports);
+  @Override
+  public void onPlanned(SimNode node, Plan plan) {
+    var policy = trackingOf(node).policy;
+    for (var peer : plan.peers().keySet()) {
+      var grant = policy.grants().get(peer);
+      check(
+          grant != null,
+          "no revoked key is used",
+          () ->
+              ("the plan of node %d contains peer %s, which is revoked" + " or has no grant")
+                  .formatted(node.number(), peer));
     }
+    plan.ip().values().forEach(each -> checkReason(node, each));
+    plan.filter().values().forEach(each -> checkReason(node, each));
+    plan.cni().values().forEach(each -> checkReason(node, each));
+    plan.relay().values().forEach(each -> checkReason(node, each));
+    plan.direct().values().forEach(each -> checkReason(node, each));
+    plan.peers().values().forEach(each -> checkReason(node, each.reason(), each.name()));
+  }
 
-    public DnsChecks dnsChecks() {
-        return dnsChecks;
-    }
+  private void checkReason(SimNode node, PlannedResource<?> planned) {
+    checkReason(node, planned.reason(), planned.resource());
+  }
 
-    public NetworkPolicyChecks policyChecks() {
-        return policyChecks;
+  /**
+   * Checks that an entry in a node's plan (its desired host configuration) is derived only from
+   * records whose signers were authorized to write them.
+   */
+  private void checkReason(SimNode node, PlanReason reason, Object resource) {
+    for (var record : reason.records()) {
+      boolean authorized =
+          world.signatures().writersOf(record).stream()
+              .anyMatch(writer -> maySign(writer, record, node));
+      check(
+          authorized,
+          "no plan from untrusted records",
+          () ->
+              ("node %d planned %s based on %s, which no authorized" + " writer has signed")
+                  .formatted(node.number(), resource, record));
     }
+  }
 
-    /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
-    @Override
-    public void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {
-        if (from < 0
-                || !trackingOf(at)
-                        .policy
-                        .revoked()
-                        .contains(world.nodes().get(from).signer().key())) {
-            return;
-        }
-        boolean processed =
-                effects.stream()
-                        .anyMatch(effect ->
-                                effect instanceof ReplicaEffect.Store
-                                        || effect instanceof ReplicaEffect.Send);
-        check(
-                !processed,
-                "no revoked key is used",
-                () ->
-                        ("node %d processed a datagram from node %d, which it knows"
-                                        + " to be revoked")
-                                .formatted(at.number(), from));
+  private boolean maySign(RecordPublicKey writer, String record, SimNode reader) {
+    var type = record.substring(0, record.indexOf(' ') + 1);
+    if (type.equals("Endpoint ") || type.equals("NatMapping ")) {
+      var node = byKey.get(writer);
+      return node != null && record.startsWith(type + node.subject() + "@");
     }
+    if (record.startsWith("Observation ")) {
+      var node = byKey.get(writer);
+      return node != null && world.scenario().isConnector(node.number());
+    }
+    if (type.equals(RecordType.EXPORTED_SERVICE + " ")
+        || type.equals(RecordType.EXPORTED_EDGE + " ")) {
+      var node = byKey.get(writer);
+      return node != null
+          && world.scenario().isConnector(node.number())
+          && record.startsWith(type + node.cluster().name() + "/");
+    }
+    // ClusterSetInvariants checks the content of the records of other clusters.
+    boolean fromAnyCluster =
+        type.equals(RecordType.CLUSTER_ADMISSION + " ")
+            || type.equals(RecordType.CLUSTER_PROFILE + " ");
+    return fromAnyCluster
+        ? world.clusters().stream().anyMatch(each -> each.authorityKey().equals(writer))
+        : writer.equals(reader.cluster().authorityKey());
+  }
 
-    @Override
-    public void afterEvent() {
-        policyChecks.afterEvent();
-        boolean changed = false;
-        for (var node : world.nodes()) {
-            var tracked = trackingOf(node);
-            long changes = node.host().changes();
-            if (changes != tracked.changes) {
-                tracked.changes = changes;
-                changed = true;
-                packetChecks.check(node, this::allows, this::protects);
-            }
-        }
-        if (changed && connectivity.applies()) {
-            connectivity.check();
-        }
+  @Override
+  public void onPlanApplied(SimNode node, Plan plan) {
+    var tracked = trackingOf(node);
+    if (!node.host().hasFalseSuccess() && isLatest(node, plan)) {
+      tracked.allowed.retainAll(tracked.policy.pairs());
+      tracked.protectedClusters.addAll(tracked.knownClusters);
     }
+    tracked.changes = -1;
+  }
 
-    /**
-     * Returns whether a node may forward packets between a pair of pod CIDRs. Every pair is
-     * tolerated while an injected fault has made the node's filter driver report a false success,
-     * because the node cannot know that outdated rules are still installed.
-     */
-    private boolean allows(int node, AllowedCidrPair pair) {
-        return nodes.get(node).allowed.contains(pair)
-                || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
-    }
+  private static boolean isLatest(SimNode node, Plan plan) {
+    var process = node.process();
+    return process != null && plan.equals(process.latestPlan());
+  }
 
-    private boolean protects(int node, int destination) {
-        int cluster = world.scenario().clusterOf(destination);
-        return cluster == world.scenario().clusterOf(node)
-                || nodes.get(node).protectedClusters.contains(cluster);
+  /**
+   * Checks that a node has no usable IKE SA with a revoked peer once it has applied its latest
+   * configuration and updated its tunnels.
+   */
+  @Override
+  public void onPathsReconciled(SimNode node, Plan pathPlan) {
+    var process = node.process();
+    if (process == null || node.host().hasFalseSuccess()) {
+      return;
     }
+    var plan = process.latestPlan();
+    if (!pathPlan.equals(plan)
+        || !pathPlan.equals(process.appliedPlan())
+        || node.replica() == null) {
+      return;
+    }
+    var revoked = trackingOf(node).policy.revoked();
+    if (revoked.isEmpty()) {
+      return;
+    }
+    var keys = new HashSet<String>();
+    for (var other : world.nodes()) {
+      if (revoked.contains(other.signer().key())) {
+        keys.add("n" + other.number());
+      }
+    }
+    for (var daemon : node.host().daemons()) {
+      daemon.sas().forEach(sa -> checkNotRevoked(node, sa, keys));
+    }
+  }
 
-    private TrackedNode trackingOf(SimNode node) {
-        return nodes.get(node.number());
-    }
+  private static void checkNotRevoked(SimNode node, SimIkeSa sa, Set<String> revokedIds) {
+    boolean own = revokedIds.contains("n" + node.number());
+    check(
+        own || !sa.isUsable() || !revokedIds.contains(sa.connection().remoteId()),
+        "no revoked key is used",
+        () ->
+            "node %d still has an IKE SA with the revoked peer %s"
+                .formatted(node.number(), sa.connection().remoteId()));
+  }
 
-    static void check(boolean condition, String invariant, Supplier<String> explanation) {
-        if (!condition) {
-            throw new InvariantViolation(invariant, explanation.get());
-        }
+  @Override
+  public void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {
+    new ServiceChecks(world).check(node, update);
+  }
+
+  @Override
+  public void onDnsUpdated(
+      SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {
+    dnsChecks.check(node, update, facts);
+  }
+
+  @Override
+  public void onExportsUpdated(SimNode node, TrustedExports exports) {
+    clusterSet.checkLimits(node, exports);
+  }
+
+  public DnsChecks dnsChecks() {
+    return dnsChecks;
+  }
+
+  public NetworkPolicyChecks policyChecks() {
+    return policyChecks;
+  }
+
+  /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
+  @Override
+  public void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {
+    if (from < 0
+        || !trackingOf(at).policy.revoked().contains(world.nodes().get(from).signer().key())) {
+      return;
     }
+    boolean processed =
+        effects.stream()
+            .anyMatch(effect ->
+                effect instanceof ReplicaEffect.Store || effect instanceof ReplicaEffect.Send);
+    check(
+        !processed,
+        "no revoked key is used",
+        () ->
+            ("node %d processed a datagram from node %d, which it knows" + " to be revoked")
+                .formatted(at.number(), from));
+  }
+
+  @Override
+  public void afterEvent() {
+    policyChecks.afterEvent();
+    boolean changed = false;
+    for (var node : world.nodes()) {
+      var tracked = trackingOf(node);
+      long changes = node.host().changes();
+      if (changes != tracked.changes) {
+        tracked.changes = changes;
+        changed = true;
+        packetChecks.check(node, this::allows, this::protects);
+      }
+    }
+    if (changed && connectivity.applies()) {
+      connectivity.check();
+    }
+  }
+
+  /**
+   * Returns whether a node may forward packets between a pair of pod CIDRs. Every pair is tolerated
+   * while an injected fault has made the node's filter driver report a false success, because the
+   * node cannot know that outdated rules are still installed.
+   */
+  private boolean allows(int node, AllowedCidrPair pair) {
+    return nodes.get(node).allowed.contains(pair)
+        || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
+  }
+
+  private boolean protects(int node, int destination) {
+    int cluster = world.scenario().clusterOf(destination);
+    return cluster == world.scenario().clusterOf(node)
+        || nodes.get(node).protectedClusters.contains(cluster);
+  }
+
+  private TrackedNode trackingOf(SimNode node) {
+    return nodes.get(node.number());
+  }
+
+  static void check(boolean condition, String invariant, Supplier<String> explanation) {
+    if (!condition) {
+      throw new InvariantViolation(invariant, explanation.get());
+    }
+  }
 }

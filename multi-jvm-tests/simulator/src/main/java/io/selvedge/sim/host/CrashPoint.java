@@ -7,22 +7,22 @@ package io.selvedge.sim.host;
  * agent, such as a driver operation or sending a datagram.
  */
 public final class CrashPoint {
-    private long stepsLeft;
+  private long stepsLeft;
 
-    /** Schedules a crash just before the {@code steps}-th step from now. */
-    public void arm(int steps) {
-        stepsLeft = steps;
-    }
+  /** Schedules a crash just before the {@code steps}-th step from now. */
+  public void arm(int steps) {
+    stepsLeft = steps;
+  }
 
-    /** Cancels the scheduled crash, if there is one. */
-    public void disarm() {
-        stepsLeft = 0;
-    }
+  /** Cancels the scheduled crash, if there is one. */
+  public void disarm() {
+    stepsLeft = 0;
+  }
 
-    /** Counts one step of the node agent, and throws {@link SimulatedCrash} if the crash is due. */
-    public void step() {
-        if (stepsLeft > 0 && --stepsLeft == 0) {
-            throw new SimulatedCrash();
-        }
+  /** Counts one step of the node agent, and throws {@link SimulatedCrash} if the crash is due. */
+  public void step() {
+    if (stepsLeft > 0 && --stepsLeft == 0) {
+      throw new SimulatedCrash();
     }
+  }
 }

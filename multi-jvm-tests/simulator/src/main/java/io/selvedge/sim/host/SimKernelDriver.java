@@ -17,92 +17,91 @@ import java.util.TreeMap;
  * existing route with the same identity.
  */
 public final class SimKernelDriver<R extends HostResource> implements Driver<R> {
-    private final String name;
-    private final InjectedFaults faults;
-    private final TreeMap<String, R> installed = new TreeMap<>();
-    private long changes;
-    private boolean partial;
+  private final String name;
+  private final InjectedFaults faults;
+  private final TreeMap<String, R> installed = new TreeMap<>();
+  private long changes;
+  private boolean partial;
 
-    public SimKernelDriver(String name, InjectedFaults faults) {
-        this.name = name;
-        this.faults = faults;
-    }
+  public SimKernelDriver(String name, InjectedFaults faults) {
+    this.name = name;
+    this.faults = faults;
+  }
 
-    @Override
-    public String name() {
-        return name;
-    }
+  @Override
+  public String name() {
+    return name;
+  }
 
-    public InjectedFaults faults() {
-        return faults;
-    }
+  public InjectedFaults faults() {
+    return faults;
+  }
 
-    /** Returns the installed resources, sorted by key. */
-    public Collection<R> installed() {
-        return installed.values();
-    }
+  /** Returns the installed resources, sorted by key. */
+  public Collection<R> installed() {
+    return installed.values();
+  }
 
-    /** Returns a counter that increases whenever a resource is added or removed. */
-    public long changes() {
-        return changes;
-    }
+  /** Returns a counter that increases whenever a resource is added or removed. */
+  public long changes() {
+    return changes;
+  }
 
-    /** Returns whether the last change was interrupted. */
-    public boolean isPartlyApplied() {
-        return partial;
-    }
+  /** Returns whether the last change was interrupted. */
+  public boolean isPartlyApplied() {
+    return partial;
+  }
 
-    /** Removes all installed resources, as happens when the host is powered off. */
-    public void clear() {
-        installed.clear();
-        changes++;
-    }
+  /** Removes all installed resources, as happens when the host is powered off. */
+  public void clear() {
+    installed.clear();
+    changes++;
+  }
 
-    @Override
-    public List<R> observe() throws IOException {
-        faults.beforeObserve();
-        return List.copyOf(installed.values());
-    }
+  @Override
+  public List<R> observe() throws IOException {
+    faults.beforeObserve();
+    return List.copyOf(installed.values());
+  }
 
-    @Override
-    public void apply(HostResourceDiff<R> diff) throws IOException {
-        int remaining = faults.startChange(diff.size());
-        partial = true;
-        for (var planned : diff.add()) {
-            if (remaining-- <= 0) {
-                break;
-            }
-            faults.step();
-            add(planned.resource());
-        }
-        for (var removed : diff.remove()) {
-            if (remaining-- <= 0) {
-                break;
-            }
-            faults.step();
-            changes++;
-            installed.remove(removed.key());
-        }
-        partial = !isApplied(diff);
-        faults.finishChange(diff.size(), () -> isApplied(diff));
+  @Override
+  public void apply(HostResourceDiff<R> diff) throws IOException {
+    int remaining = faults.startChange(diff.size());
+    partial = true;
+    for (var planned : diff.add()) {
+      if (remaining-- <= 0) {
+        break;
+      }
+      faults.step();
+      add(planned.resource());
     }
+    for (var removed : diff.remove()) {
+      if (remaining-- <= 0) {
+        break;
+      }
+      faults.step();
+      changes++;
+      installed.remove(removed.key());
+    }
+    partial = !isApplied(diff);
+    faults.finishChange(diff.size(), () -> isApplied(diff));
+  }
 
-    private boolean isApplied(HostResourceDiff<R> diff) {
-        return diff.add().stream()
-                        .allMatch(planned -> installed.containsKey(planned.resource().key()))
-                && diff.remove().stream().noneMatch(each -> installed.containsKey(each.key()));
-    }
+  private boolean isApplied(HostResourceDiff<R> diff) {
+    return diff.add().stream().allMatch(planned -> installed.containsKey(planned.resource().key()))
+        && diff.remove().stream().noneMatch(each -> installed.containsKey(each.key()));
+  }
 
-    private void add(R resource) {
-        changes++;
-        if (resource instanceof Route route) {
-            installed
-                    .values()
-                    .removeIf(existing ->
-                            existing instanceof Route other
-                                    && other.to().equals(route.to())
-                                    && other.identity().equals(route.identity()));
-        }
-        installed.put(resource.key(), resource);
+  private void add(R resource) {
+    changes++;
+    if (resource instanceof Route route) {
+      installed
+          .values()
+          .removeIf(existing ->
+              existing instanceof Route other
+                  && other.to().equals(route.to())
+                  && other.identity().equals(route.identity()));
     }
+    installed.put(resource.key(), resource);
+  }
 }

@@ -7,9 +7,9 @@ package io.selvedge.sim.host;
  * simulator catches it, and the code under test does not.
  */
 public final class SimulatedCrash extends Error {
-    private static final long serialVersionUID = 1;
+  private static final long serialVersionUID = 1;
 
-    SimulatedCrash() {
-        super("crashed", null, false, false);
-    }
+  SimulatedCrash() {
+    super("crashed", null, false, false);
+  }
 }

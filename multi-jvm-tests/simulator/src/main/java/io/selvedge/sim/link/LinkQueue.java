@@ -11,53 +11,53 @@ import java.util.SplittableRandom;
  * clock.
  */
 public final class LinkQueue {
-    /** The result for a packet that does not arrive. */
-    public static final double LOST = Double.POSITIVE_INFINITY;
+  /** The result for a packet that does not arrive. */
+  public static final double LOST = Double.POSITIVE_INFINITY;
 
-    private static final int STALL_PERIOD_MILLIS = 30_000;
+  private static final int STALL_PERIOD_MILLIS = 30_000;
 
-    private final SplittableRandom random;
-    private final int stallOffset;
-    private double freeAt = Double.NEGATIVE_INFINITY;
-    private double lastArrival = Double.NEGATIVE_INFINITY;
-    private boolean inBurst;
+  private final SplittableRandom random;
+  private final int stallOffset;
+  private double freeAt = Double.NEGATIVE_INFINITY;
+  private double lastArrival = Double.NEGATIVE_INFINITY;
+  private boolean inBurst;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param link identifies the link; both of its directions stall at the same time
-     * @param seed determines the losses and the jitter
-     */
-    public LinkQueue(int link, long seed) {
-        this.random = new SplittableRandom(seed);
-        this.stallOffset = new SplittableRandom(link).nextInt(STALL_PERIOD_MILLIS);
+  /**
+   * Creates an empty queue.
+   *
+   * @param link identifies the link; both of its directions stall at the same time
+   * @param seed determines the losses and the jitter
+   */
+  public LinkQueue(int link, long seed) {
+    this.random = new SplittableRandom(seed);
+    this.stallOffset = new SplittableRandom(link).nextInt(STALL_PERIOD_MILLIS);
+  }
+
+  /** Returns the time at which a packet that is sent now arrives, or {@link #LOST}. */
+  public double send(LinkProfile profile, int bytes, double now) {
+    double start = Math.max(now, freeAt);
+    double stall = profile.get(Setting.STALL);
+    if (start - now > profile.get(Setting.QUEUE) + stall) {
+      return LOST;
     }
-
-    /** Returns the time at which a packet that is sent now arrives, or {@link #LOST}. */
-    public double send(LinkProfile profile, int bytes, double now) {
-        double start = Math.max(now, freeAt);
-        double stall = profile.get(Setting.STALL);
-        if (start - now > profile.get(Setting.QUEUE) + stall) {
-            return LOST;
-        }
-        double stalled = Math.max(0, stall - (start + stallOffset) % STALL_PERIOD_MILLIS);
-        freeAt = start + stalled + bytes * Byte.SIZE / profile.get(Setting.RATE);
-        if (loses(profile.get(Setting.LOSS), profile.get(Setting.BURST))) {
-            return LOST;
-        }
-        double jitter = profile.get(Setting.JITTER) * (2 * random.nextDouble() - 1);
-        double delay = Math.max(0, profile.get(Setting.DELAY) + jitter);
-        lastArrival = Math.max(lastArrival, freeAt + delay);
-        return lastArrival;
+    double stalled = Math.max(0, stall - (start + stallOffset) % STALL_PERIOD_MILLIS);
+    freeAt = start + stalled + bytes * Byte.SIZE / profile.get(Setting.RATE);
+    if (loses(profile.get(Setting.LOSS), profile.get(Setting.BURST))) {
+      return LOST;
     }
+    double jitter = profile.get(Setting.JITTER) * (2 * random.nextDouble() - 1);
+    double delay = Math.max(0, profile.get(Setting.DELAY) + jitter);
+    lastArrival = Math.max(lastArrival, freeAt + delay);
+    return lastArrival;
+  }
 
-    /** Implements the simple Gilbert model, in which the link loses all packets or none. */
-    private boolean loses(double loss, double burst) {
-        double chance = loss;
-        if (burst > 1) {
-            chance = inBurst ? 1 - 1 / burst : loss / (1 - loss) / burst;
-        }
-        inBurst = random.nextDouble() < chance;
-        return inBurst;
+  /** Implements the simple Gilbert model, in which the link loses all packets or none. */
+  private boolean loses(double loss, double burst) {
+    double chance = loss;
+    if (burst > 1) {
+      chance = inBurst ? 1 - 1 / burst : loss / (1 - loss) / burst;
     }
+    inBurst = random.nextDouble() < chance;
+    return inBurst;
+  }
 }

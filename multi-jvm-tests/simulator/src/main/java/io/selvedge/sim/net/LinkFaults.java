@@ -13,21 +13,20 @@ package io.selvedge.sim.net;
  * @param bytesPerSecond the bandwidth limit, or zero for no limit
  */
 public record LinkFaults(
-        double loss,
-        int delayMillis,
-        int jitterMillis,
-        double duplicate,
-        double late,
-        double corrupt,
-        int bytesPerSecond) {
-    /** The settings of a healthy link, with a short delay and no faults. */
-    public static final LinkFaults NONE = new LinkFaults(0, 5, 5, 0, 0, 0, 0);
+    double loss,
+    int delayMillis,
+    int jitterMillis,
+    double duplicate,
+    double late,
+    double corrupt,
+    int bytesPerSecond) {
+  /** The settings of a healthy link, with a short delay and no faults. */
+  public static final LinkFaults NONE = new LinkFaults(0, 5, 5, 0, 0, 0, 0);
 
-    /**
-     * Returns link settings with the same delay and jitter, the given loss rate, and no other
-     * faults.
-     */
-    public LinkFaults withOnlyLoss(double rate) {
-        return new LinkFaults(rate, delayMillis, jitterMillis, 0, 0, 0, 0);
-    }
+  /**
+   * Returns link settings with the same delay and jitter, the given loss rate, and no other faults.
+   */
+  public LinkFaults withOnlyLoss(double rate) {
+    return new LinkFaults(rate, delayMillis, jitterMillis, 0, 0, 0, 0);
+  }
 }

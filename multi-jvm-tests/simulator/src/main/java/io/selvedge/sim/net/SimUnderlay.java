@@ -17,289 +17,279 @@ import org.jspecify.annotations.Nullable;
  * datagrams, and can be cut. Payloads are opaque.
  */
 public final class SimUnderlay {
-    private final VirtualTimeScheduler timeline;
-    private final long seed;
-    private final int nodes;
-    private final SimLink[] links;
-    private final Location[] locations;
-    private final Map<IpAddress, Integer> byAddress = new HashMap<>();
-    private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
-    private final Map<IpAddress, Integer> natSites = new HashMap<>();
-    private final Map<Integer, Uplink> uplinks = new HashMap<>();
-    private boolean stickyPorts;
-    private LinkFaults faults = LinkFaults.NONE;
-    private Receiver receiver = (_, _, _, _, _) -> {};
+  private final VirtualTimeScheduler timeline;
+  private final long seed;
+  private final int nodes;
+  private final SimLink[] links;
+  private final Location[] locations;
+  private final Map<IpAddress, Integer> byAddress = new HashMap<>();
+  private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
+  private final Map<IpAddress, Integer> natSites = new HashMap<>();
+  private final Map<Integer, Uplink> uplinks = new HashMap<>();
+  private boolean stickyPorts;
+  private LinkFaults faults = LinkFaults.NONE;
+  private Receiver receiver = (_, _, _, _, _) -> {};
 
-    /** Receives the datagrams that the simulated network delivers to nodes. */
-    @FunctionalInterface
-    public interface Receiver {
-        void arrive(int node, int port, UdpEndpoint from, Object payload, boolean corrupt);
+  /** Receives the datagrams that the simulated network delivers to nodes. */
+  @FunctionalInterface
+  public interface Receiver {
+    void arrive(int node, int port, UdpEndpoint from, Object payload, boolean corrupt);
+  }
+
+  /** The link between a site and the WAN. */
+  private record Uplink(LinkProfile profile, LinkQueue up, LinkQueue down) {}
+
+  /** The site and current underlay address of a simulated node. */
+  private static final class Location {
+    private final int site;
+    private IpAddress address;
+    private int moves;
+
+    Location(int site, IpAddress address) {
+      this.site = site;
+      this.address = address;
     }
+  }
 
-    /** The link between a site and the WAN. */
-    private record Uplink(LinkProfile profile, LinkQueue up, LinkQueue down) {}
+  /**
+   * The node and port at which a datagram arrives, and its source endpoint after any NAT
+   * translation.
+   */
+  public record Route(int node, int port, UdpEndpoint seenFrom) {}
 
-    /** The site and current underlay address of a simulated node. */
-    private static final class Location {
-        private final int site;
-        private IpAddress address;
-        private int moves;
+  public SimUnderlay(VirtualTimeScheduler timeline, long seed, int nodes) {
+    this.timeline = timeline;
+    this.seed = seed;
+    this.nodes = nodes;
+    this.links = new SimLink[nodes * nodes];
+    this.locations = new Location[nodes];
+  }
 
-        Location(int site, IpAddress address) {
-            this.site = site;
-            this.address = address;
-        }
+  public void receiver(Receiver newReceiver) {
+    receiver = newReceiver;
+  }
+
+  /** Sets the impairments of all links from now on. */
+  public void faults(LinkFaults newFaults) {
+    faults = newFaults;
+  }
+
+  /** Sets the profile of a site's link to the WAN, which applies in addition to the faults. */
+  public void shape(int site, LinkProfile profile) {
+    var known = uplinks.get(site);
+    uplinks.put(
+        site,
+        known == null
+            ? new Uplink(
+                profile,
+                new LinkQueue(site, seed * 31 + site),
+                new LinkQueue(site, ~(seed * 31 + site)))
+            : new Uplink(profile, known.up(), known.down()));
+  }
+
+  /** Returns whether the packets between two nodes pass a shaped link. */
+  public boolean isShaped(int from, int to) {
+    return siteOf(from) != siteOf(to)
+        && (uplinks.containsKey(siteOf(from)) || uplinks.containsKey(siteOf(to)));
+  }
+
+  /**
+   * Runs a task when a packet has passed the shaped links between two nodes, or never if the packet
+   * is lost. Runs it immediately if there is no such link.
+   */
+  public void traverse(int from, int to, int bytes, Runnable arrived) {
+    if (isShaped(from, to)) {
+      traverse(
+          siteOf(from),
+          Uplink::up,
+          bytes,
+          () -> traverse(siteOf(to), Uplink::down, bytes, arrived));
+    } else {
+      arrived.run();
     }
+  }
 
-    /**
-     * The node and port at which a datagram arrives, and its source endpoint after any NAT
-     * translation.
-     */
-    public record Route(int node, int port, UdpEndpoint seenFrom) {}
-
-    public SimUnderlay(VirtualTimeScheduler timeline, long seed, int nodes) {
-        this.timeline = timeline;
-        this.seed = seed;
-        this.nodes = nodes;
-        this.links = new SimLink[nodes * nodes];
-        this.locations = new Location[nodes];
+  private void traverse(
+      int site, Function<Uplink, LinkQueue> direction, int bytes, Runnable arrived) {
+    var uplink = uplinks.get(site);
+    long now = timeline.now();
+    double due =
+        uplink == null ? now : direction.apply(uplink).send(uplink.profile(), bytes, (double) now);
+    if (due != LinkQueue.LOST) {
+      timeline.at((long) Math.ceil(due), arrived);
     }
+  }
 
-    public void receiver(Receiver newReceiver) {
-        receiver = newReceiver;
-    }
+  /** Puts a site behind a NAT gateway. Call this method before attaching nodes to the site. */
+  public void nat(int site, long timeoutMillis, boolean strict, boolean symmetric) {
+    var outside = IpAddress.parse("198.51.100." + (site + 1));
+    nats.put(site, new SimNat(outside, timeoutMillis, strict, symmetric));
+    natSites.put(outside, site);
+  }
 
-    /** Sets the impairments of all links from now on. */
-    public void faults(LinkFaults newFaults) {
-        faults = newFaults;
-    }
+  /** Attaches a node to the LAN of a site and assigns it an address. */
+  public void attach(int node, int site) {
+    locations[node] = new Location(site, address(node, site, 0));
+    byAddress.put(locations[node].address, node);
+  }
 
-    /** Sets the profile of a site's link to the WAN, which applies in addition to the faults. */
-    public void shape(int site, LinkProfile profile) {
-        var known = uplinks.get(site);
-        uplinks.put(
-                site,
-                known == null
-                        ? new Uplink(
-                                profile,
-                                new LinkQueue(site, seed * 31 + site),
-                                new LinkQueue(site, ~(seed * 31 + site)))
-                        : new Uplink(profile, known.up(), known.down()));
-    }
+  /** Assigns a node a different address on its LAN. */
+  public void changeAddress(int node) {
+    var location = locations[node];
+    byAddress.remove(location.address);
+    location.address = address(node, location.site, ++location.moves);
+    byAddress.put(location.address, node);
+  }
 
-    /** Returns whether the packets between two nodes pass a shaped link. */
-    public boolean isShaped(int from, int to) {
-        return siteOf(from) != siteOf(to)
-                && (uplinks.containsKey(siteOf(from)) || uplinks.containsKey(siteOf(to)));
-    }
+  private IpAddress address(int node, int site, int moves) {
+    var prefix = nats.containsKey(site) ? "192.168." : "203.0.";
+    return IpAddress.parse(prefix + site + "." + (10 + node + 20 * (moves % 10)));
+  }
 
-    /**
-     * Runs a task when a packet has passed the shaped links between two nodes, or never if the
-     * packet is lost. Runs it immediately if there is no such link.
-     */
-    public void traverse(int from, int to, int bytes, Runnable arrived) {
-        if (isShaped(from, to)) {
-            traverse(
-                    siteOf(from),
-                    Uplink::up,
-                    bytes,
-                    () -> traverse(siteOf(to), Uplink::down, bytes, arrived));
-        } else {
-            arrived.run();
-        }
-    }
+  public IpAddress addressOf(int node) {
+    return locations[node].address;
+  }
 
-    private void traverse(
-            int site, Function<Uplink, LinkQueue> direction, int bytes, Runnable arrived) {
-        var uplink = uplinks.get(site);
-        long now = timeline.now();
-        double due =
-                uplink == null
-                        ? now
-                        : direction.apply(uplink).send(uplink.profile(), bytes, (double) now);
-        if (due != LinkQueue.LOST) {
-            timeline.at((long) Math.ceil(due), arrived);
-        }
-    }
+  public int siteOf(int node) {
+    return locations[node].site;
+  }
 
-    /** Puts a site behind a NAT gateway. Call this method before attaching nodes to the site. */
-    public void nat(int site, long timeoutMillis, boolean strict, boolean symmetric) {
-        var outside = IpAddress.parse("198.51.100." + (site + 1));
-        nats.put(site, new SimNat(outside, timeoutMillis, strict, symmetric));
-        natSites.put(outside, site);
-    }
+  public boolean isBehindNat(int node) {
+    return nats.containsKey(locations[node].site);
+  }
 
-    /** Attaches a node to the LAN of a site and assigns it an address. */
-    public void attach(int node, int site) {
-        locations[node] = new Location(site, address(node, site, 0));
-        byAddress.put(locations[node].address, node);
-    }
+  /**
+   * Cuts the link from one node to another. Cuts are counted, so the link works again only after it
+   * has been restored the same number of times.
+   */
+  public void cut(int from, int to) {
+    link(from, to).cuts++;
+  }
 
-    /** Assigns a node a different address on its LAN. */
-    public void changeAddress(int node) {
-        var location = locations[node];
-        byAddress.remove(location.address);
-        location.address = address(node, location.site, ++location.moves);
-        byAddress.put(location.address, node);
-    }
+  /** Undoes one cut of the link from one node to another. */
+  public void restore(int from, int to) {
+    var link = link(from, to);
+    link.cuts = Math.max(0, link.cuts - 1);
+  }
 
-    private IpAddress address(int node, int site, int moves) {
-        var prefix = nats.containsKey(site) ? "192.168." : "203.0.";
-        return IpAddress.parse(prefix + site + "." + (10 + node + 20 * (moves % 10)));
+  /** Undoes all cuts, and removes the profiles of all sites. */
+  public void restoreAll() {
+    uplinks.clear();
+    for (var link : links) {
+      if (link != null) {
+        link.cuts = 0;
+      }
     }
+  }
 
-    public IpAddress addressOf(int node) {
-        return locations[node].address;
-    }
+  public boolean isCut(int from, int to) {
+    return link(from, to).cuts > 0;
+  }
 
-    public int siteOf(int node) {
-        return locations[node].site;
-    }
+  /**
+   * Makes the IKE daemons keep a peer's old port as strongSwan does with userspace ESP. By default,
+   * they follow the source of every packet, as a responder with kernel ESP does.
+   */
+  public void useStickyPorts() {
+    stickyPorts = true;
+  }
 
-    public boolean isBehindNat(int node) {
-        return nats.containsKey(locations[node].site);
-    }
+  public boolean hasStickyPorts() {
+    return stickyPorts;
+  }
 
-    /**
-     * Cuts the link from one node to another. Cuts are counted, so the link works again only after
-     * it has been restored the same number of times.
-     */
-    public void cut(int from, int to) {
-        link(from, to).cuts++;
+  /** Clears all mappings of a site's NAT gateway, if the site has one. */
+  public void clearNatMappings(int site) {
+    var nat = nats.get(site);
+    if (nat != null) {
+      nat.clearMappings();
     }
+  }
 
-    /** Undoes one cut of the link from one node to another. */
-    public void restore(int from, int to) {
-        var link = link(from, to);
-        link.cuts = Math.max(0, link.cuts - 1);
+  /** Sends a datagram from the node's current underlay address, subject to NAT and link faults. */
+  public void send(int node, int port, UdpEndpoint to, int bytes, Object payload) {
+    var route = route(node, port, to, true);
+    if (route == null) {
+      return;
     }
+    var link = link(node, route.node());
+    if (link.cuts > 0 || link.loses(faults)) {
+      return;
+    }
+    traverse(
+        node,
+        route.node(),
+        bytes,
+        () -> {
+          deliver(link, route, bytes, payload);
+          if (link.duplicates(faults)) {
+            deliver(link, route, bytes, payload);
+          }
+        });
+  }
 
-    /** Undoes all cuts, and removes the profiles of all sites. */
-    public void restoreAll() {
-        uplinks.clear();
-        for (var link : links) {
-            if (link != null) {
-                link.cuts = 0;
-            }
-        }
+  private void deliver(SimLink link, Route route, int bytes, Object payload) {
+    long delay = link.deliveryMillis(faults, bytes, timeline.now());
+    if (delay < 0) {
+      return;
     }
+    boolean corrupt = link.corrupts(faults);
+    timeline.after(
+        delay,
+        () -> receiver.arrive(route.node(), route.port(), route.seenFrom(), payload, corrupt));
+  }
 
-    public boolean isCut(int from, int to) {
-        return link(from, to).cuts > 0;
+  /**
+   * Sends a datagram to all other nodes on the sender's LAN. Each copy can be lost independently.
+   */
+  public void multicast(int node, int port, int bytes, Object payload) {
+    for (int other = 0; other < nodes; other++) {
+      if (other != node && locations[other].site == locations[node].site) {
+        send(node, port, new UdpEndpoint(locations[other].address, port), bytes, payload);
+      }
     }
+  }
 
-    /**
-     * Makes the IKE daemons keep a peer's old port as strongSwan does with userspace ESP. By
-     * default, they follow the source of every packet, as a responder with kernel ESP does.
-     */
-    public void useStickyPorts() {
-        stickyPorts = true;
-    }
+  /**
+   * Returns where a datagram would arrive now if no random fault affected it, or null if it has no
+   * route or the link is cut.
+   *
+   * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
+   */
+  public @Nullable Route currentRoute(int node, int port, UdpEndpoint to, boolean sent) {
+    var route = route(node, port, to, sent);
+    return route == null || isCut(node, route.node()) ? null : route;
+  }
 
-    public boolean hasStickyPorts() {
-        return stickyPorts;
+  private @Nullable Route route(int node, int port, UdpEndpoint to, boolean refreshNat) {
+    var own = new UdpEndpoint(locations[node].address, port);
+    var target = byAddress.get(to.address());
+    if (target != null && locations[target].site == locations[node].site) {
+      return new Route(target, to.port(), own);
     }
+    var nat = nats.get(locations[node].site);
+    var seen = nat == null ? own : outside(nat, own, to, refreshNat);
+    if (target != null) {
+      return isBehindNat(target) ? null : new Route(target, to.port(), seen);
+    }
+    var site = natSites.get(to.address());
+    var remoteNat = site == null ? null : nats.get(site);
+    var inside = remoteNat == null ? null : remoteNat.admit(to.port(), seen, timeline.now());
+    var targetNode = inside == null ? null : byAddress.get(inside.address());
+    return inside == null || targetNode == null ? null : new Route(targetNode, inside.port(), seen);
+  }
 
-    /** Clears all mappings of a site's NAT gateway, if the site has one. */
-    public void clearNatMappings(int site) {
-        var nat = nats.get(site);
-        if (nat != null) {
-            nat.clearMappings();
-        }
-    }
+  private UdpEndpoint outside(SimNat nat, UdpEndpoint own, UdpEndpoint to, boolean refreshNat) {
+    return refreshNat ? nat.translate(own, to, timeline.now()) : nat.peek(own, to, timeline.now());
+  }
 
-    /**
-     * Sends a datagram from the node's current underlay address, subject to NAT and link faults.
-     */
-    public void send(int node, int port, UdpEndpoint to, int bytes, Object payload) {
-        var route = route(node, port, to, true);
-        if (route == null) {
-            return;
-        }
-        var link = link(node, route.node());
-        if (link.cuts > 0 || link.loses(faults)) {
-            return;
-        }
-        traverse(
-                node,
-                route.node(),
-                bytes,
-                () -> {
-                    deliver(link, route, bytes, payload);
-                    if (link.duplicates(faults)) {
-                        deliver(link, route, bytes, payload);
-                    }
-                });
+  private SimLink link(int from, int to) {
+    int index = from * nodes + to;
+    var known = links[index];
+    if (known == null) {
+      known = new SimLink(seed, from, to);
+      links[index] = known;
     }
-
-    private void deliver(SimLink link, Route route, int bytes, Object payload) {
-        long delay = link.deliveryMillis(faults, bytes, timeline.now());
-        if (delay < 0) {
-            return;
-        }
-        boolean corrupt = link.corrupts(faults);
-        timeline.after(
-                delay,
-                () ->
-                        receiver.arrive(
-                                route.node(), route.port(), route.seenFrom(), payload, corrupt));
-    }
-
-    /**
-     * Sends a datagram to all other nodes on the sender's LAN. Each copy can be lost independently.
-     */
-    public void multicast(int node, int port, int bytes, Object payload) {
-        for (int other = 0; other < nodes; other++) {
-            if (other != node && locations[other].site == locations[node].site) {
-                send(node, port, new UdpEndpoint(locations[other].address, port), bytes, payload);
-            }
-        }
-    }
-
-    /**
-     * Returns where a datagram would arrive now if no random fault affected it, or null if it has
-     * no route or the link is cut.
-     *
-     * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
-     */
-    public @Nullable Route currentRoute(int node, int port, UdpEndpoint to, boolean sent) {
-        var route = route(node, port, to, sent);
-        return route == null || isCut(node, route.node()) ? null : route;
-    }
-
-    private @Nullable Route route(int node, int port, UdpEndpoint to, boolean refreshNat) {
-        var own = new UdpEndpoint(locations[node].address, port);
-        var target = byAddress.get(to.address());
-        if (target != null && locations[target].site == locations[node].site) {
-            return new Route(target, to.port(), own);
-        }
-        var nat = nats.get(locations[node].site);
-        var seen = nat == null ? own : outside(nat, own, to, refreshNat);
-        if (target != null) {
-            return isBehindNat(target) ? null : new Route(target, to.port(), seen);
-        }
-        var site = natSites.get(to.address());
-        var remoteNat = site == null ? null : nats.get(site);
-        var inside = remoteNat == null ? null : remoteNat.admit(to.port(), seen, timeline.now());
-        var targetNode = inside == null ? null : byAddress.get(inside.address());
-        return inside == null || targetNode == null
-                ? null
-                : new Route(targetNode, inside.port(), seen);
-    }
-
-    private UdpEndpoint outside(SimNat nat, UdpEndpoint own, UdpEndpoint to, boolean refreshNat) {
-        return refreshNat
-                ? nat.translate(own, to, timeline.now())
-                : nat.peek(own, to, timeline.now());
-    }
-
-    private SimLink link(int from, int to) {
-        int index = from * nodes + to;
-        var known = links[index];
-        if (known == null) {
-            known = new SimLink(seed, from, to);
-            links[index] = known;
-        }
-        return known;
-    }
+    return known;
+  }
 }

@@ -6,8 +6,8 @@ import io.selvedge.model.IpAddress;
 
 /** An IP address and UDP port in the simulated network. */
 public record UdpEndpoint(IpAddress address, int port) {
-    @Override
-    public String toString() {
-        return address + ":" + port;
-    }
+  @Override
+  public String toString() {
+    return address + ":" + port;
+  }
 }

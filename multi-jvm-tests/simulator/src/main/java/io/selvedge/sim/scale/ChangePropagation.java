@@ -12,45 +12,44 @@ import java.util.List;
  * Tracks the propagation of one changed record by noting when each subscribed node first stores it.
  */
 final class ChangePropagation {
-    private final long publishedAt;
-    private final BitSet pending = new BitSet();
-    private final int subscribers;
-    private final List<Long> arrivals = new ArrayList<>();
+  private final long publishedAt;
+  private final BitSet pending = new BitSet();
+  private final int subscribers;
+  private final List<Long> arrivals = new ArrayList<>();
 
-    ChangePropagation(long publishedAt, Collection<Integer> subscribers) {
-        this.publishedAt = publishedAt;
-        this.subscribers = subscribers.size();
-        subscribers.forEach(pending::set);
-    }
+  ChangePropagation(long publishedAt, Collection<Integer> subscribers) {
+    this.publishedAt = publishedAt;
+    this.subscribers = subscribers.size();
+    subscribers.forEach(pending::set);
+  }
 
-    int subscribers() {
-        return subscribers;
-    }
+  int subscribers() {
+    return subscribers;
+  }
 
-    void onStored(int node, long now) {
-        if (pending.get(node)) {
-            pending.clear(node);
-            arrivals.add(now - publishedAt);
-        }
+  void onStored(int node, long now) {
+    if (pending.get(node)) {
+      pending.clear(node);
+      arrivals.add(now - publishedAt);
     }
+  }
 
-    boolean isComplete() {
-        return pending.isEmpty();
-    }
+  boolean isComplete() {
+    return pending.isEmpty();
+  }
 
-    /**
-     * Returns the propagation delay in milliseconds for each subscriber that has received the
-     * change.
-     */
-    List<Long> arrivals() {
-        return Collections.unmodifiableList(arrivals);
-    }
+  /**
+   * Returns the propagation delay in milliseconds for each subscriber that has received the change.
+   */
+  List<Long> arrivals() {
+    return Collections.unmodifiableList(arrivals);
+  }
 
-    /**
-     * Returns the time in milliseconds until the last subscriber stored the change, or the time
-     * elapsed so far if some still lack it.
-     */
-    long millis(long now) {
-        return isComplete() ? arrivals.getLast() : now - publishedAt;
-    }
+  /**
+   * Returns the time in milliseconds until the last subscriber stored the change, or the time
+   * elapsed so far if some still lack it.
+   */
+  long millis(long now) {
+    return isComplete() ? arrivals.getLast() : now - publishedAt;
+  }
 }

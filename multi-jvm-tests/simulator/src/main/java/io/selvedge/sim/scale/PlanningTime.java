@@ -28,95 +28,85 @@ import java.util.function.IntFunction;
  *     changed
  */
 record PlanningTime(double viewMillis, double fullMillis, double incrementalMillis) {
-    private static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    true,
-                    false,
-                    List.of());
-    private static final int WARM_UP_ROUNDS = 200;
-    private static final int ROUNDS = 101;
+  private static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+  private static final int WARM_UP_ROUNDS = 200;
+  private static final int ROUNDS = 101;
 
-    static PlanningTime of(ScaleTopology layout, SimRecordGenerator corpus) {
-        int edge = layout.members(0).getFirst();
-        int peer = layout.members(0).getLast();
-        var self = layout.subject(edge);
-        var statements = statements(corpus.within(layout.subscriptions(edge)));
-        var view = View.of(statements, corpus.root());
-        if (view.grant(self) == null || view.endpoint(layout.subject(peer)) == null) {
-            throw new IllegalStateException(
-                    "the edge's view lacks its own grant or its peer's endpoint, although"
-                            + " both records are stored");
-        }
-        var scope = layout.ownScope(peer);
-        var peerRecords =
-                statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
-        var changes = new ArrayList<Map<Scope, List<DecodedRecord>>>();
-        for (int version = 2; version < 4; version++) {
-            var endpoint = corpus.endpoint(peer, version).decode().orElseThrow();
-            var slot = endpoint.header().slot();
-            changes.add(
-                    Map.of(
-                            scope,
-                            peerRecords.stream()
-                                    .map(old -> old.header().slot().equals(slot) ? endpoint : old)
-                                    .toList()));
-        }
-        var state = new PlannerState(self, view);
-        return new PlanningTime(
-                medianMillis(_ -> View.of(statements, corpus.root())),
-                medianMillis(_ -> Planner.plan(self, view, DEFAULTS)),
-                medianMillis(round -> state.change(changes.get(round % 2))));
+  static PlanningTime of(ScaleTopology layout, SimRecordGenerator corpus) {
+    int edge = layout.members(0).getFirst();
+    int peer = layout.members(0).getLast();
+    var self = layout.subject(edge);
+    var statements = statements(corpus.within(layout.subscriptions(edge)));
+    var view = View.of(statements, corpus.root());
+    if (view.grant(self) == null || view.endpoint(layout.subject(peer)) == null) {
+      throw new IllegalStateException(
+          "the edge's view lacks its own grant or its peer's endpoint, although"
+              + " both records are stored");
+    }
+    var scope = layout.ownScope(peer);
+    var peerRecords =
+        statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
+    var changes = new ArrayList<Map<Scope, List<DecodedRecord>>>();
+    for (int version = 2; version < 4; version++) {
+      var endpoint = corpus.endpoint(peer, version).decode().orElseThrow();
+      var slot = endpoint.header().slot();
+      changes.add(
+          Map.of(
+              scope,
+              peerRecords.stream()
+                  .map(old -> old.header().slot().equals(slot) ? endpoint : old)
+                  .toList()));
+    }
+    var state = new PlannerState(self, view);
+    return new PlanningTime(
+        medianMillis(_ -> View.of(statements, corpus.root())),
+        medianMillis(_ -> Planner.plan(self, view, DEFAULTS)),
+        medianMillis(round -> state.change(changes.get(round % 2))));
+  }
+
+  /**
+   * The planner of one node and the trusted state (view) from which it plans. Both are retained
+   * between changes, so that the cost of an incremental update can be measured.
+   */
+  private static final class PlannerState {
+    private final IncrementalPlanner plan;
+    private View view;
+
+    PlannerState(Subject self, View view) {
+      this.plan = new IncrementalPlanner(self, DEFAULTS);
+      this.view = view;
+      plan.next(view);
     }
 
-    /**
-     * The planner of one node and the trusted state (view) from which it plans. Both are retained
-     * between changes, so that the cost of an incremental update can be measured.
-     */
-    private static final class PlannerState {
-        private final IncrementalPlanner plan;
-        private View view;
-
-        PlannerState(Subject self, View view) {
-            this.plan = new IncrementalPlanner(self, DEFAULTS);
-            this.view = view;
-            plan.next(view);
-        }
-
-        Plan change(Map<Scope, List<DecodedRecord>> changed) {
-            view = view.update(changed);
-            return plan.next(view);
-        }
+    Plan change(Map<Scope, List<DecodedRecord>> changed) {
+      view = view.update(changed);
+      return plan.next(view);
     }
+  }
 
-    private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
-        return records.stream().flatMap(record -> record.decode().stream()).toList();
-    }
+  private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
+    return records.stream().flatMap(record -> record.decode().stream()).toList();
+  }
 
-    /**
-     * Returns the median run time of a task in milliseconds, after warm-up. The task's results are
-     * consumed so that the JIT compiler cannot eliminate it.
-     */
-    private static double medianMillis(IntFunction<Object> work) {
-        long sum = 0;
-        for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-            sum += System.identityHashCode(work.apply(round));
-        }
-        var nanos = new long[ROUNDS];
-        for (int round = 0; round < ROUNDS; round++) {
-            long start = System.nanoTime();
-            var result = work.apply(round);
-            nanos[round] = System.nanoTime() - start;
-            sum += System.identityHashCode(result);
-        }
-        Arrays.sort(nanos);
-        return sum == Long.MIN_VALUE ? 0 : nanos[ROUNDS / 2] / 1e6;
+  /**
+   * Returns the median run time of a task in milliseconds, after warm-up. The task's results are
+   * consumed so that the JIT compiler cannot eliminate it.
+   */
+  private static double medianMillis(IntFunction<Object> work) {
+    long sum = 0;
+    for (int round = 0; round < WARM_UP_ROUNDS; round++) {
+      sum += System.identityHashCode(work.apply(round));
     }
+    var nanos = new long[ROUNDS];
+    for (int round = 0; round < ROUNDS; round++) {
+      long start = System.nanoTime();
+      var result = work.apply(round);
+      nanos[round] = System.nanoTime() - start;
+      sum += System.identityHashCode(result);
+    }
+    Arrays.sort(nanos);
+    return sum == Long.MIN_VALUE ? 0 : nanos[ROUNDS / 2] / 1e6;
+  }
 }

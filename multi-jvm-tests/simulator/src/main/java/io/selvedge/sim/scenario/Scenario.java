@@ -32,174 +32,156 @@ import org.jspecify.annotations.Nullable;
  * @param equalCidrs whether all clusters have the same pod CIDR, so that the members translate it
  */
 public record Scenario(
-        long seed,
-        List<SiteSpec> sites,
-        List<ScenarioNode> members,
-        List<SortedSet<Integer>> communities,
-        LinkFaults links,
-        List<ScenarioEvent> events,
-        long faultMillis,
-        double recoveryLoss,
-        boolean equalCidrs) {
-    public Scenario {
-        sites = List.copyOf(sites);
-        members = List.copyOf(members);
-        communities = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
-        events = events.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
-    }
+    long seed,
+    List<SiteSpec> sites,
+    List<ScenarioNode> members,
+    List<SortedSet<Integer>> communities,
+    LinkFaults links,
+    List<ScenarioEvent> events,
+    long faultMillis,
+    double recoveryLoss,
+    boolean equalCidrs) {
+  public Scenario {
+    sites = List.copyOf(sites);
+    members = List.copyOf(members);
+    communities = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
+    events = events.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
+  }
 
-    /** Creates a scenario in which each cluster has its own pod CIDR. */
-    public Scenario(
-            long seed,
-            List<SiteSpec> sites,
-            List<ScenarioNode> members,
-            List<SortedSet<Integer>> communities,
-            LinkFaults links,
-            List<ScenarioEvent> events,
-            long faultMillis,
-            double recoveryLoss) {
-        this(seed, sites, members, communities, links, events, faultMillis, recoveryLoss, false);
-    }
+  /** Creates a scenario in which each cluster has its own pod CIDR. */
+  public Scenario(
+      long seed,
+      List<SiteSpec> sites,
+      List<ScenarioNode> members,
+      List<SortedSet<Integer>> communities,
+      LinkFaults links,
+      List<ScenarioEvent> events,
+      long faultMillis,
+      double recoveryLoss) {
+    this(seed, sites, members, communities, links, events, faultMillis, recoveryLoss, false);
+  }
 
-    public Scenario withEqualCidrs() {
-        return new Scenario(
-                seed, sites, members, communities, links, events, faultMillis, recoveryLoss, true);
-    }
+  public Scenario withEqualCidrs() {
+    return new Scenario(
+        seed, sites, members, communities, links, events, faultMillis, recoveryLoss, true);
+  }
 
-    /** Returns the prefix that contains all pods of a cluster. */
-    public Cidr podCidr(int cluster) {
-        return Cidr.parse("10.%d.0.0/16".formatted(equalCidrs ? 244 : 244 - cluster));
-    }
+  /** Returns the prefix that contains all pods of a cluster. */
+  public Cidr podCidr(int cluster) {
+    return Cidr.parse("10.%d.0.0/16".formatted(equalCidrs ? 244 : 244 - cluster));
+  }
 
-    /**
-     * Returns whether the scenario has no faults and contains only changes to the desired state.
-     */
-    public boolean isFaultFree() {
-        return links.withOnlyLoss(0).equals(links)
-                && recoveryLoss == 0
-                && events.stream()
-                        .allMatch(event ->
-                                event instanceof ScenarioEvent.CommunityJoined
-                                        || event instanceof ScenarioEvent.CommunityLeft
-                                        || event instanceof ScenarioEvent.ConnectorDrained
-                                        || event instanceof ScenarioEvent.FabricCidrsChanged
-                                        || event instanceof ScenarioEvent.NodeCidrsChanged);
-    }
+  /** Returns whether the scenario has no faults and contains only changes to the desired state. */
+  public boolean isFaultFree() {
+    return links.withOnlyLoss(0).equals(links)
+        && recoveryLoss == 0
+        && events.stream()
+            .allMatch(event ->
+                event instanceof ScenarioEvent.CommunityJoined
+                    || event instanceof ScenarioEvent.CommunityLeft
+                    || event instanceof ScenarioEvent.ConnectorDrained
+                    || event instanceof ScenarioEvent.FabricCidrsChanged
+                    || event instanceof ScenarioEvent.NodeCidrsChanged);
+  }
 
-    /** Returns whether the scenario has network policies, or pods that they can select. */
-    public boolean hasPolicies() {
-        return events.stream()
-                .anyMatch(event ->
-                        event instanceof ScenarioEvent.PolicyEvent
-                                || event instanceof ScenarioEvent.SandboxStarted);
-    }
+  /** Returns whether the scenario has network policies, or pods that they can select. */
+  public boolean hasPolicies() {
+    return events.stream()
+        .anyMatch(event ->
+            event instanceof ScenarioEvent.PolicyEvent
+                || event instanceof ScenarioEvent.SandboxStarted);
+  }
 
-    public boolean hasWeakLinks() {
-        return events.stream().anyMatch(ScenarioEvent.SiteShaped.class::isInstance);
-    }
+  public boolean hasWeakLinks() {
+    return events.stream().anyMatch(ScenarioEvent.SiteShaped.class::isInstance);
+  }
 
-    /**
-     * Returns a copy in which each site except the first changes between the named link profiles,
-     * every 10 s on average. The seed determines the changes.
-     */
-    public Scenario withWeakLinks() {
-        var random = new SplittableRandom(~seed);
-        var names = LinkProfile.names();
-        var all = new ArrayList<>(events);
-        for (int site = 1; site < sites.size(); site++) {
-            for (long at = 0; at < faultMillis; at += 1 + random.nextLong(20_000)) {
-                var profile = LinkProfile.parse(names.get(random.nextInt(names.size())));
-                all.add(new ScenarioEvent.SiteShaped(at, site, profile));
-            }
-        }
-        return withEvents(all);
+  /**
+   * Returns a copy in which each site except the first changes between the named link profiles,
+   * every 10 s on average. The seed determines the changes.
+   */
+  public Scenario withWeakLinks() {
+    var random = new SplittableRandom(~seed);
+    var names = LinkProfile.names();
+    var all = new ArrayList<>(events);
+    for (int site = 1; site < sites.size(); site++) {
+      for (long at = 0; at < faultMillis; at += 1 + random.nextLong(20_000)) {
+        var profile = LinkProfile.parse(names.get(random.nextInt(names.size())));
+        all.add(new ScenarioEvent.SiteShaped(at, site, profile));
+      }
     }
+    return withEvents(all);
+  }
 
-    /** Returns whether a node is a connector. */
-    public boolean isConnector(int node) {
-        return members.get(node).connector();
-    }
+  /** Returns whether a node is a connector. */
+  public boolean isConnector(int node) {
+    return members.get(node).connector();
+  }
 
-    public int clusterOf(int node) {
-        return members.get(node).cluster();
-    }
+  public int clusterOf(int node) {
+    return members.get(node).cluster();
+  }
 
-    public int clusterCount() {
-        return members.stream().mapToInt(ScenarioNode::cluster).max().orElse(0) + 1;
-    }
+  public int clusterCount() {
+    return members.stream().mapToInt(ScenarioNode::cluster).max().orElse(0) + 1;
+  }
 
-    /** Returns the numbers of a cluster's nodes. The first node runs the authority. */
-    public List<Integer> nodesOf(int cluster) {
-        return IntStream.range(0, members.size())
-                .filter(node -> clusterOf(node) == cluster)
-                .boxed()
-                .toList();
-    }
+  /** Returns the numbers of a cluster's nodes. The first node runs the authority. */
+  public List<Integer> nodesOf(int cluster) {
+    return IntStream.range(0, members.size())
+        .filter(node -> clusterOf(node) == cluster)
+        .boxed()
+        .toList();
+  }
 
-    /**
-     * Returns whether a node is a relay. Edges with a public address and an odd node number are
-     * relays.
-     */
-    public boolean isRelay(int node) {
-        return !isConnector(node) && members.get(node).hasPublicAddress() && node % 2 == 1;
-    }
+  /**
+   * Returns whether a node is a relay. Edges with a public address and an odd node number are
+   * relays.
+   */
+  public boolean isRelay(int node) {
+    return !isConnector(node) && members.get(node).hasPublicAddress() && node % 2 == 1;
+  }
 
-    public Scenario withEvents(List<ScenarioEvent> newEvents) {
-        return new Scenario(
-                seed,
-                sites,
-                members,
-                communities,
-                links,
-                newEvents,
-                faultMillis,
-                recoveryLoss,
-                equalCidrs);
-    }
+  public Scenario withEvents(List<ScenarioEvent> newEvents) {
+    return new Scenario(
+        seed, sites, members, communities, links, newEvents, faultMillis, recoveryLoss, equalCidrs);
+  }
 
-    public Scenario withLinks(LinkFaults newLinks, double loss) {
-        return new Scenario(
-                seed, sites, members, communities, newLinks, events, faultMillis, loss, equalCidrs);
-    }
+  public Scenario withLinks(LinkFaults newLinks, double loss) {
+    return new Scenario(
+        seed, sites, members, communities, newLinks, events, faultMillis, loss, equalCidrs);
+  }
 
-    /**
-     * Returns a copy of the scenario whose faults stop at the given virtual time. Later events are
-     * dropped.
-     */
-    public Scenario until(long millis) {
-        var earlier = events.stream().filter(event -> event.at() < millis).toList();
-        return new Scenario(
-                seed,
-                sites,
-                members,
-                communities,
-                links,
-                earlier,
-                millis,
-                recoveryLoss,
-                equalCidrs);
-    }
+  /**
+   * Returns a copy of the scenario whose faults stop at the given virtual time. Later events are
+   * dropped.
+   */
+  public Scenario until(long millis) {
+    var earlier = events.stream().filter(event -> event.at() < millis).toList();
+    return new Scenario(
+        seed, sites, members, communities, links, earlier, millis, recoveryLoss, equalCidrs);
+  }
 
-    /**
-     * Returns a copy of the scenario without its last node and that node's events, or null if only
-     * two nodes are left.
-     */
-    public @Nullable Scenario withoutLastMember() {
-        int last = members.size() - 1;
-        if (last < 2) {
-            return null;
-        }
-        var without = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
-        without.forEach(members -> members.remove(last));
-        return new Scenario(
-                seed,
-                sites,
-                members.subList(0, last),
-                without,
-                links,
-                events.stream().filter(event -> !event.concerns(last)).toList(),
-                faultMillis,
-                recoveryLoss,
-                equalCidrs);
+  /**
+   * Returns a copy of the scenario without its last node and that node's events, or null if only
+   * two nodes are left.
+   */
+  public @Nullable Scenario withoutLastMember() {
+    int last = members.size() - 1;
+    if (last < 2) {
+      return null;
     }
+    var without = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
+    without.forEach(members -> members.remove(last));
+    return new Scenario(
+        seed,
+        sites,
+        members.subList(0, last),
+        without,
+        links,
+        events.stream().filter(event -> !event.concerns(last)).toList(),
+        faultMillis,
+        recoveryLoss,
+        equalCidrs);
+  }
 }

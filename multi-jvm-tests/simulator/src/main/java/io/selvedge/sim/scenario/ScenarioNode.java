@@ -12,9 +12,9 @@ package io.selvedge.sim.scenario;
  * @param cluster the number of the node's cluster; cluster 0 is the host of a cluster set
  */
 public record ScenarioNode(
-        int site, boolean hasPublicAddress, long startMillis, int cluster, boolean connector) {
-    /** Creates a node of cluster 0, which is a connector if it is at the cloud site. */
-    public ScenarioNode(int site, boolean hasPublicAddress, long startMillis) {
-        this(site, hasPublicAddress, startMillis, 0, site == 0);
-    }
+    int site, boolean hasPublicAddress, long startMillis, int cluster, boolean connector) {
+  /** Creates a node of cluster 0, which is a connector if it is at the cloud site. */
+  public ScenarioNode(int site, boolean hasPublicAddress, long startMillis) {
+    this(site, hasPublicAddress, startMillis, 0, site == 0);
+  }
 }

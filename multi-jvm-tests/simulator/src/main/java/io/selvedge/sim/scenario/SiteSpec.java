@@ -11,16 +11,16 @@ package io.selvedge.sim.scenario;
  *     has contacted
  */
 public record SiteSpec(long natTimeoutMillis, boolean strict) {
-    /**
-     * Returns whether the site's NAT is symmetric, which means that it uses a different port for
-     * each destination. The choice is pseudo-random: a NAT with {@code strict} filtering is
-     * symmetric if its timeout is an odd number.
-     */
-    public boolean symmetric() {
-        return strict && natTimeoutMillis % 2 == 1;
-    }
+  /**
+   * Returns whether the site's NAT is symmetric, which means that it uses a different port for each
+   * destination. The choice is pseudo-random: a NAT with {@code strict} filtering is symmetric if
+   * its timeout is an odd number.
+   */
+  public boolean symmetric() {
+    return strict && natTimeoutMillis % 2 == 1;
+  }
 
-    public boolean hasNat() {
-        return natTimeoutMillis > 0;
-    }
+  public boolean hasNat() {
+    return natTimeoutMillis > 0;
+  }
 }

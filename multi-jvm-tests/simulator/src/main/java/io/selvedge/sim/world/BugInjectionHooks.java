@@ -14,49 +14,49 @@ import java.util.function.Function;
  * that the simulator detects the bug. {@link #PRODUCTION} is the unmodified production behavior.
  */
 public interface BugInjectionHooks {
-    BugInjectionHooks PRODUCTION = new BugInjectionHooks() {};
+  BugInjectionHooks PRODUCTION = new BugInjectionHooks() {};
 
-    /**
-     * Returns the function with which a newly started node agent computes its desired host
-     * configuration (plan) from its trusted records (view).
-     */
-    default Function<View, Plan> planner(SimNode node) {
-        return new IncrementalPlanner(node.subject(), SimulatedFabric.DEFAULTS)::next;
-    }
+  /**
+   * Returns the function with which a newly started node agent computes its desired host
+   * configuration (plan) from its trusted records (view).
+   */
+  default Function<View, Plan> planner(SimNode node) {
+    return new IncrementalPlanner(node.subject(), SimulatedFabric.DEFAULTS)::next;
+  }
 
-    /**
-     * Returns whether the simulated node performs an action that the replication logic has
-     * requested, such as storing or sending a record. A test returns false to simulate a bug that
-     * skips the action.
-     */
-    default boolean executes(ReplicaEffect effect) {
-        return true;
-    }
+  /**
+   * Returns whether the simulated node performs an action that the replication logic has requested,
+   * such as storing or sending a record. A test returns false to simulate a bug that skips the
+   * action.
+   */
+  default boolean executes(ReplicaEffect effect) {
+    return true;
+  }
 
-    /**
-     * Returns the actions that the replication logic has requested, in the order in which the
-     * simulated node performs them. A test reorders them to simulate a bug, such as sending a
-     * record before storing it.
-     */
-    default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
-        return effects;
-    }
+  /**
+   * Returns the actions that the replication logic has requested, in the order in which the
+   * simulated node performs them. A test reorders them to simulate a bug, such as sending a record
+   * before storing it.
+   */
+  default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
+    return effects;
+  }
 
-    /** Returns whether stored records survive a restart of the node agent. */
-    default boolean persistsRecords() {
-        return true;
-    }
+  /** Returns whether stored records survive a restart of the node agent. */
+  default boolean persistsRecords() {
+    return true;
+  }
 
-    /**
-     * Returns whether the node agent's file of reserved record version numbers survives a restart.
-     * Without that file, the agent could sign two different records with the same version.
-     */
-    default boolean persistsReservations() {
-        return true;
-    }
+  /**
+   * Returns whether the node agent's file of reserved record version numbers survives a restart.
+   * Without that file, the agent could sign two different records with the same version.
+   */
+  default boolean persistsReservations() {
+    return true;
+  }
 
-    /** Returns whether the simulated node accepts invalid signatures. */
-    default boolean trustsAnySignature() {
-        return false;
-    }
+  /** Returns whether the simulated node accepts invalid signatures. */
+  default boolean trustsAnySignature() {
+    return false;
+  }
 }

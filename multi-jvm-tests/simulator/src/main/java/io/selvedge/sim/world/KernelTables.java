@@ -37,176 +37,172 @@ import org.jspecify.annotations.Nullable;
  * @param verdictCache a mutable cache of the filter's verdicts
  */
 public record KernelTables(
-        boolean filtered,
-        List<Cidr> protectedCidrs,
-        List<Cidr> fabric,
-        List<Cidr> endToEnd,
-        Set<FilterResource.AllowedCidrPair> pairs,
-        List<Cidr> unreachable,
-        List<IpAddress> addresses,
-        List<Route> paths,
-        Set<Boolean> pathRules,
-        List<Route> forwarding,
-        boolean probeRules,
-        boolean probeStops,
-        boolean relayProbeRule,
-        List<Cidr> pods,
-        OverlayTables overlay,
-        Map<Flow, Boolean> verdictCache) {
+    boolean filtered,
+    List<Cidr> protectedCidrs,
+    List<Cidr> fabric,
+    List<Cidr> endToEnd,
+    Set<FilterResource.AllowedCidrPair> pairs,
+    List<Cidr> unreachable,
+    List<IpAddress> addresses,
+    List<Route> paths,
+    Set<Boolean> pathRules,
+    List<Route> forwarding,
+    boolean probeRules,
+    boolean probeStops,
+    boolean relayProbeRule,
+    List<Cidr> pods,
+    OverlayTables overlay,
+    Map<Flow, Boolean> verdictCache) {
 
-    /** A source and destination address, used as the key for cached filter verdicts. */
-    public record Flow(IpAddress source, IpAddress destination) {}
+  /** A source and destination address, used as the key for cached filter verdicts. */
+  public record Flow(IpAddress source, IpAddress destination) {}
 
-    static KernelTables of(SimHost host) {
-        var protectedCidrs = new ArrayList<Cidr>();
-        var fabric = new ArrayList<Cidr>();
-        var endToEnd = new ArrayList<Cidr>();
-        var pairs = new HashSet<FilterResource.AllowedCidrPair>();
-        var members = new ArrayList<FilterResource.CommunityCidr>();
-        boolean filtered = false;
-        for (var resource : host.filter().installed()) {
-            switch (resource) {
-                case FilterResource.FixedRules _ -> filtered = true;
-                case FilterResource.AllowedCidrPair pair -> pairs.add(pair);
-                case FilterResource.CommunityCidr member -> members.add(member);
-                case FilterResource.EndToEndCidr(var cidr) -> endToEnd.add(cidr);
-                case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
-                case FilterResource.FabricCidr(var cidr) -> {
-                    protectedCidrs.add(cidr);
-                    fabric.add(cidr);
-                }
-                case FilterResource.LocalPodCidr _,
-                        FilterResource.ServiceCidr _,
-                        FilterResource.OverlappingUnderlayPrefix _,
-                        FilterResource.CloudPodCidr _,
-                        FilterResource.CloudReachableEdgeCidr _,
-                        FilterResource.RemoteClusterCidr _,
-                        FilterResource.AllowedOverlaySender _,
-                        FilterResource.UnallocatedLanOverlap _ -> {}
-            }
+  static KernelTables of(SimHost host) {
+    var protectedCidrs = new ArrayList<Cidr>();
+    var fabric = new ArrayList<Cidr>();
+    var endToEnd = new ArrayList<Cidr>();
+    var pairs = new HashSet<FilterResource.AllowedCidrPair>();
+    var members = new ArrayList<FilterResource.CommunityCidr>();
+    boolean filtered = false;
+    for (var resource : host.filter().installed()) {
+      switch (resource) {
+        case FilterResource.FixedRules _ -> filtered = true;
+        case FilterResource.AllowedCidrPair pair -> pairs.add(pair);
+        case FilterResource.CommunityCidr member -> members.add(member);
+        case FilterResource.EndToEndCidr(var cidr) -> endToEnd.add(cidr);
+        case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
+        case FilterResource.FabricCidr(var cidr) -> {
+          protectedCidrs.add(cidr);
+          fabric.add(cidr);
         }
-        for (var from : members) {
-            members.stream()
-                    .filter(from::reaches)
-                    .forEach(to ->
-                            pairs.add(new FilterResource.AllowedCidrPair(from.cidr(), to.cidr())));
-        }
-        var unreachable = new ArrayList<Cidr>();
-        var addresses = new ArrayList<IpAddress>();
-        var pathRules = new HashSet<Boolean>();
-        var forwarding = new ArrayList<Route>();
-        var forwardingTables = new HashSet<Integer>();
-        boolean probeRules = false;
-        boolean probeStops = false;
-        boolean relayProbeRule = false;
-        for (var resource : host.ip().installed()) {
-            switch (resource) {
-                case Route route when route.failsClosed() -> unreachable.add(route.to());
-                case IpResource.Address(var address, _) -> addresses.add(address);
-                case Rule rule when rule.table() == HostNetworkSettings.PATH_TABLE ->
-                        pathRules.add(rule.v6());
-                case Route route
-                        when HostNetworkSettings.FORWARDING_DEVICE.equals(route.device()) ->
-                        forwarding.add(route);
-                case Rule rule when HostNetworkSettings.RELAY_DEVICE.equals(rule.iif()) ->
-                        forwardingTables.add(rule.table());
-                case Rule rule when rule.tos() == IpResource.RELAY_PROBE_TOS ->
-                        relayProbeRule = true;
-                case Rule rule when rule.tos() == IpResource.PROBE_TOS -> {
-                    probeRules |= rule.table() != 0;
-                    probeStops |= rule.table() == 0;
-                }
-                default -> {}
-            }
-        }
-        boolean hasDevice =
-                host.ip().installed().contains(IpResource.OverlayDevice.BETWEEN_CONNECTORS);
-        forwarding.removeIf(route -> !hasDevice || !forwardingTables.contains(route.table()));
-        var paths = new ArrayList<Route>();
-        for (var resource : host.paths().installed()) {
-            if (resource instanceof Route route
-                    && route.table() == HostNetworkSettings.PATH_TABLE
-                    && route.encapsulation() == null) {
-                paths.add(route);
-            }
-        }
-        var pods = new ArrayList<Cidr>();
-        host.cni().installed().forEach(conflist -> pods.addAll(conflist.podCidrs()));
-        return new KernelTables(
-                filtered,
-                protectedCidrs,
-                fabric,
-                endToEnd,
-                pairs,
-                unreachable,
-                addresses,
-                paths,
-                pathRules,
-                forwarding,
-                probeRules,
-                probeStops,
-                relayProbeRule,
-                pods,
-                OverlayTables.of(host),
-                new HashMap<>());
+        case FilterResource.LocalPodCidr _,
+            FilterResource.ServiceCidr _,
+            FilterResource.OverlappingUnderlayPrefix _,
+            FilterResource.CloudPodCidr _,
+            FilterResource.CloudReachableEdgeCidr _,
+            FilterResource.RemoteClusterCidr _,
+            FilterResource.AllowedOverlaySender _,
+            FilterResource.UnallocatedLanOverlap _ -> {}
+      }
     }
-
-    /**
-     * Returns whether the packet filter accepts a packet, regardless of the interface on which it
-     * arrives.
-     */
-    boolean accepts(OverlayPacket packet) {
-        if (!filtered
-                || (overlay.filtered()
-                        && packet.kind() != OverlayPacket.Kind.POD
-                        && packet.isBetweenControlAddresses())) {
-            return true;
+    for (var from : members) {
+      members.stream()
+          .filter(from::reaches)
+          .forEach(to -> pairs.add(new FilterResource.AllowedCidrPair(from.cidr(), to.cidr())));
+    }
+    var unreachable = new ArrayList<Cidr>();
+    var addresses = new ArrayList<IpAddress>();
+    var pathRules = new HashSet<Boolean>();
+    var forwarding = new ArrayList<Route>();
+    var forwardingTables = new HashSet<Integer>();
+    boolean probeRules = false;
+    boolean probeStops = false;
+    boolean relayProbeRule = false;
+    for (var resource : host.ip().installed()) {
+      switch (resource) {
+        case Route route when route.failsClosed() -> unreachable.add(route.to());
+        case IpResource.Address(var address, _) -> addresses.add(address);
+        case Rule rule when rule.table() == HostNetworkSettings.PATH_TABLE ->
+            pathRules.add(rule.v6());
+        case Route route when HostNetworkSettings.FORWARDING_DEVICE.equals(route.device()) ->
+            forwarding.add(route);
+        case Rule rule when HostNetworkSettings.RELAY_DEVICE.equals(rule.iif()) ->
+            forwardingTables.add(rule.table());
+        case Rule rule when rule.tos() == IpResource.RELAY_PROBE_TOS -> relayProbeRule = true;
+        case Rule rule when rule.tos() == IpResource.PROBE_TOS -> {
+          probeRules |= rule.table() != 0;
+          probeStops |= rule.table() == 0;
         }
-        boolean needsCommunity =
-                packet.kind() == OverlayPacket.Kind.END_TO_END
-                        && !isLocal(packet.source())
-                        && !isLocal(packet.destination());
-        if (packet.kind() != OverlayPacket.Kind.POD
-                && !needsCommunity
-                && SimHost.anyContains(fabric, packet.source())
-                && SimHost.anyContains(fabric, packet.destination())) {
-            return true;
-        }
-        var flow = new Flow(packet.source(), packet.destination());
-        return verdictCache.computeIfAbsent(flow, this::evaluate);
+        default -> {}
+      }
     }
+    boolean hasDevice = host.ip().installed().contains(IpResource.OverlayDevice.BETWEEN_CONNECTORS);
+    forwarding.removeIf(route -> !hasDevice || !forwardingTables.contains(route.table()));
+    var paths = new ArrayList<Route>();
+    for (var resource : host.paths().installed()) {
+      if (resource instanceof Route route
+          && route.table() == HostNetworkSettings.PATH_TABLE
+          && route.encapsulation() == null) {
+        paths.add(route);
+      }
+    }
+    var pods = new ArrayList<Cidr>();
+    host.cni().installed().forEach(conflist -> pods.addAll(conflist.podCidrs()));
+    return new KernelTables(
+        filtered,
+        protectedCidrs,
+        fabric,
+        endToEnd,
+        pairs,
+        unreachable,
+        addresses,
+        paths,
+        pathRules,
+        forwarding,
+        probeRules,
+        probeStops,
+        relayProbeRule,
+        pods,
+        OverlayTables.of(host),
+        new HashMap<>());
+  }
 
-    private boolean evaluate(Flow flow) {
-        for (var pair : pairs) {
-            if (pair.source().contains(flow.source())
-                    && pair.destination().contains(flow.destination())) {
-                return true;
-            }
-        }
-        return !SimHost.anyContains(protectedCidrs, flow.source())
-                && !SimHost.anyContains(protectedCidrs, flow.destination());
+  /**
+   * Returns whether the packet filter accepts a packet, regardless of the interface on which it
+   * arrives.
+   */
+  boolean accepts(OverlayPacket packet) {
+    if (!filtered
+        || (overlay.filtered()
+            && packet.kind() != OverlayPacket.Kind.POD
+            && packet.isBetweenControlAddresses())) {
+      return true;
     }
+    boolean needsCommunity =
+        packet.kind() == OverlayPacket.Kind.END_TO_END
+            && !isLocal(packet.source())
+            && !isLocal(packet.destination());
+    if (packet.kind() != OverlayPacket.Kind.POD
+        && !needsCommunity
+        && SimHost.anyContains(fabric, packet.source())
+        && SimHost.anyContains(fabric, packet.destination())) {
+      return true;
+    }
+    var flow = new Flow(packet.source(), packet.destination());
+    return verdictCache.computeIfAbsent(flow, this::evaluate);
+  }
 
-    /**
-     * Returns the tunnel route with the longest prefix that matches an address, or null if none
-     * matches.
-     */
-    @Nullable Route path(IpAddress to) {
-        return longestMatch(paths, to);
+  private boolean evaluate(Flow flow) {
+    for (var pair : pairs) {
+      if (pair.source().contains(flow.source())
+          && pair.destination().contains(flow.destination())) {
+        return true;
+      }
     }
+    return !SimHost.anyContains(protectedCidrs, flow.source())
+        && !SimHost.anyContains(protectedCidrs, flow.destination());
+  }
 
-    static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
-        Route longest = null;
-        for (var route : routes) {
-            if (route.to().contains(to)
-                    && (longest == null || route.to().length() > longest.to().length())) {
-                longest = route;
-            }
-        }
-        return longest;
-    }
+  /**
+   * Returns the tunnel route with the longest prefix that matches an address, or null if none
+   * matches.
+   */
+  @Nullable Route path(IpAddress to) {
+    return longestMatch(paths, to);
+  }
 
-    boolean isLocal(IpAddress address) {
-        return addresses.contains(address) || SimHost.anyContains(pods, address);
+  static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
+    Route longest = null;
+    for (var route : routes) {
+      if (route.to().contains(to)
+          && (longest == null || route.to().length() > longest.to().length())) {
+        longest = route;
+      }
     }
+    return longest;
+  }
+
+  boolean isLocal(IpAddress address) {
+    return addresses.contains(address) || SimHost.anyContains(pods, address);
+  }
 }

@@ -11,43 +11,43 @@ import java.time.InstantSource;
  * can only drift.
  */
 public final class NodeClock implements InstantSource {
-    static final long START_EPOCH_MILLIS = 1_767_225_600_000L;
+  static final long START_EPOCH_MILLIS = 1_767_225_600_000L;
 
-    private final VirtualTimeScheduler timeline;
-    private long base;
-    private long driftSetAt;
-    private long offset;
-    private int perMille;
+  private final VirtualTimeScheduler timeline;
+  private long base;
+  private long driftSetAt;
+  private long offset;
+  private int perMille;
 
-    NodeClock(VirtualTimeScheduler timeline) {
-        this.timeline = timeline;
-    }
+  NodeClock(VirtualTimeScheduler timeline) {
+    this.timeline = timeline;
+  }
 
-    void jump(long millis) {
-        offset += millis;
-    }
+  void jump(long millis) {
+    offset += millis;
+  }
 
-    void drift(int newPerMille) {
-        base = monotonicMillis();
-        driftSetAt = timeline.now();
-        perMille = newPerMille;
-    }
+  void drift(int newPerMille) {
+    base = monotonicMillis();
+    driftSetAt = timeline.now();
+    perMille = newPerMille;
+  }
 
-    /**
-     * Returns the monotonic time in milliseconds, which is not affected by jumps of the wall clock.
-     */
-    public long monotonicMillis() {
-        long elapsed = timeline.now() - driftSetAt;
-        return base + elapsed + elapsed * perMille / 1_000;
-    }
+  /**
+   * Returns the monotonic time in milliseconds, which is not affected by jumps of the wall clock.
+   */
+  public long monotonicMillis() {
+    long elapsed = timeline.now() - driftSetAt;
+    return base + elapsed + elapsed * perMille / 1_000;
+  }
 
-    /** Returns the monotonic time as an instant, which the node uses to measure elapsed time. */
-    Instant monotonic() {
-        return Instant.ofEpochMilli(monotonicMillis());
-    }
+  /** Returns the monotonic time as an instant, which the node uses to measure elapsed time. */
+  Instant monotonic() {
+    return Instant.ofEpochMilli(monotonicMillis());
+  }
 
-    @Override
-    public Instant instant() {
-        return Instant.ofEpochMilli(START_EPOCH_MILLIS + offset + monotonicMillis());
-    }
+  @Override
+  public Instant instant() {
+    return Instant.ofEpochMilli(START_EPOCH_MILLIS + offset + monotonicMillis());
+  }
 }

@@ -26,99 +26,97 @@ import org.jspecify.annotations.Nullable;
  * @param translation the addresses that the node rewrites; null if there are none
  */
 public record OverlayTables(
-        boolean device,
-        boolean filtered,
-        List<Route> outbound,
-        List<Route> inbound,
-        List<FilterResource.AllowedOverlaySender> senders,
-        List<Cidr> remoteCidrs,
-        @Nullable OverlayAddressTranslation translation) {
+    boolean device,
+    boolean filtered,
+    List<Route> outbound,
+    List<Route> inbound,
+    List<FilterResource.AllowedOverlaySender> senders,
+    List<Cidr> remoteCidrs,
+    @Nullable OverlayAddressTranslation translation) {
 
-    static OverlayTables of(SimHost host) {
-        var ip = host.ip().installed();
-        var filter = host.filter().installed();
-        return new OverlayTables(
-                ip.contains(IpResource.OverlayDevice.BETWEEN_CLUSTERS),
-                select(filter, FilterResource.FixedRules.class).stream()
-                        .anyMatch(FilterResource.FixedRules::overlay),
-                overlayRoutes(host.paths().installed()),
-                select(ip, Rule.class).stream()
-                                .anyMatch(rule ->
-                                        rule.table() == HostNetworkSettings.INBOUND_OVERLAY_TABLE)
-                        ? overlayRoutes(ip)
-                        : List.of(),
-                select(filter, FilterResource.AllowedOverlaySender.class),
-                select(filter, FilterResource.RemoteClusterCidr.class).stream()
-                        .map(FilterResource.RemoteClusterCidr::cidr)
-                        .toList(),
-                select(filter, FilterResource.FixedRules.class).stream()
-                        .flatMap(rules -> Stream.ofNullable(rules.translation()))
-                        .findFirst()
-                        .orElse(null));
-    }
+  static OverlayTables of(SimHost host) {
+    var ip = host.ip().installed();
+    var filter = host.filter().installed();
+    return new OverlayTables(
+        ip.contains(IpResource.OverlayDevice.BETWEEN_CLUSTERS),
+        select(filter, FilterResource.FixedRules.class).stream()
+            .anyMatch(FilterResource.FixedRules::overlay),
+        overlayRoutes(host.paths().installed()),
+        select(ip, Rule.class).stream()
+                .anyMatch(rule -> rule.table() == HostNetworkSettings.INBOUND_OVERLAY_TABLE)
+            ? overlayRoutes(ip)
+            : List.of(),
+        select(filter, FilterResource.AllowedOverlaySender.class),
+        select(filter, FilterResource.RemoteClusterCidr.class).stream()
+            .map(FilterResource.RemoteClusterCidr::cidr)
+            .toList(),
+        select(filter, FilterResource.FixedRules.class).stream()
+            .flatMap(rules -> Stream.ofNullable(rules.translation()))
+            .findFirst()
+            .orElse(null));
+  }
 
-    private static List<Route> overlayRoutes(Collection<IpResource> resources) {
-        return select(resources, Route.class).stream()
-                .filter(route -> HostNetworkSettings.OVERLAY_DEVICE.equals(route.device()))
-                .toList();
-    }
+  private static List<Route> overlayRoutes(Collection<IpResource> resources) {
+    return select(resources, Route.class).stream()
+        .filter(route -> HostNetworkSettings.OVERLAY_DEVICE.equals(route.device()))
+        .toList();
+  }
 
-    private static <T> List<T> select(Collection<?> resources, Class<T> type) {
-        return resources.stream().filter(type::isInstance).map(type::cast).toList();
-    }
+  private static <T> List<T> select(Collection<?> resources, Class<T> type) {
+    return resources.stream().filter(type::isInstance).map(type::cast).toList();
+  }
 
-    /** Returns the route that encapsulates a packet, or null if the packet is routed as usual. */
-    @Nullable Route route(OverlayPacket packet, boolean decapsulated) {
-        if (!device
-                || (packet.isBetweenControlAddresses()
-                        && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
-            return null;
-        }
-        var route = decapsulated ? KernelTables.longestMatch(inbound, packet.destination()) : null;
-        return route != null ? route : KernelTables.longestMatch(outbound, packet.destination());
+  /** Returns the route that encapsulates a packet, or null if the packet is routed as usual. */
+  @Nullable Route route(OverlayPacket packet, boolean decapsulated) {
+    if (!device
+        || (packet.isBetweenControlAddresses()
+            && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
+      return null;
     }
+    var route = decapsulated ? KernelTables.longestMatch(inbound, packet.destination()) : null;
+    return route != null ? route : KernelTables.longestMatch(outbound, packet.destination());
+  }
 
-    /** Returns a packet as the node sends it into the overlay. */
-    OverlayPacket encapsulate(OverlayPacket packet) {
-        return translation != null && SimHost.anyContains(remoteCidrs, packet.destination())
-                ? packet.withAddresses(translation.prefixes()::toExposed)
-                : packet;
-    }
+  /** Returns a packet as the node sends it into the overlay. */
+  OverlayPacket encapsulate(OverlayPacket packet) {
+    return translation != null && SimHost.anyContains(remoteCidrs, packet.destination())
+        ? packet.withAddresses(translation.prefixes()::toExposed)
+        : packet;
+  }
 
-    /**
-     * Returns a packet from the given outer source after decapsulation and translation, or null if
-     * it fails the source check.
-     */
-    @Nullable OverlayPacket decapsulate(IpAddress outerSource, OverlayPacket inner) {
-        boolean permitted =
-                senders.stream()
-                        .anyMatch(each ->
-                                each.sender().equals(outerSource)
-                                        && each.source().contains(inner.source()));
-        var local = device && filtered && permitted ? toLocal(outerSource, inner) : null;
-        return local != null
-                        && (local.isBetweenControlAddresses()
-                                || SimHost.anyContains(remoteCidrs, local.source())
-                                || SimHost.anyContains(remoteCidrs, local.destination()))
-                ? local
-                : null;
-    }
+  /**
+   * Returns a packet from the given outer source after decapsulation and translation, or null if it
+   * fails the source check.
+   */
+  @Nullable OverlayPacket decapsulate(IpAddress outerSource, OverlayPacket inner) {
+    boolean permitted =
+        senders.stream()
+            .anyMatch(each ->
+                each.sender().equals(outerSource) && each.source().contains(inner.source()));
+    var local = device && filtered && permitted ? toLocal(outerSource, inner) : null;
+    return local != null
+            && (local.isBetweenControlAddresses()
+                || SimHost.anyContains(remoteCidrs, local.source())
+                || SimHost.anyContains(remoteCidrs, local.destination()))
+        ? local
+        : null;
+  }
 
-    /** Returns the local form of a packet, or null if its sender must not use the packet's form. */
-    private @Nullable OverlayPacket toLocal(IpAddress outerSource, OverlayPacket inner) {
-        if (translation == null || inner.isBetweenControlAddresses()) {
-            return inner;
-        }
-        var exposed = List.copyOf(translation.exposedPodCidrs());
-        var aliased = List.copyOf(translation.prefixes().aliases().values());
-        boolean toOwnPods = SimHost.anyContains(exposed, inner.destination());
-        if (ClusterSetAdmission.CONTROL_RANGE.contains(outerSource)
-                ? !toOwnPods
-                : toOwnPods && SimHost.anyContains(aliased, inner.source())) {
-            return null;
-        }
-        return toOwnPods || SimHost.anyContains(exposed, inner.source())
-                ? inner.withAddresses(translation.prefixes()::toLocal)
-                : inner;
+  /** Returns the local form of a packet, or null if its sender must not use the packet's form. */
+  private @Nullable OverlayPacket toLocal(IpAddress outerSource, OverlayPacket inner) {
+    if (translation == null || inner.isBetweenControlAddresses()) {
+      return inner;
     }
+    var exposed = List.copyOf(translation.exposedPodCidrs());
+    var aliased = List.copyOf(translation.prefixes().aliases().values());
+    boolean toOwnPods = SimHost.anyContains(exposed, inner.destination());
+    if (ClusterSetAdmission.CONTROL_RANGE.contains(outerSource)
+        ? !toOwnPods
+        : toOwnPods && SimHost.anyContains(aliased, inner.source())) {
+      return null;
+    }
+    return toOwnPods || SimHost.anyContains(exposed, inner.source())
+        ? inner.withAddresses(translation.prefixes()::toLocal)
+        : inner;
+  }
 }

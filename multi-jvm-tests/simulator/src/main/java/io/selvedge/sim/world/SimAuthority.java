@@ -45,276 +45,268 @@ import java.util.stream.Stream;
  * authority's journal survives a crash of the node on which it runs.
  */
 public final class SimAuthority {
-    static final String CLUSTER = "sim";
+  static final String CLUSTER = "sim";
 
-    /** The prefix from which a member's nodes get a second pod CIDR. No admission includes it. */
-    private static final Cidr UNADMITTED_CIDR = Cidr.parse("10.250.0.0/16");
+  /** The prefix from which a member's nodes get a second pod CIDR. No admission includes it. */
+  private static final Cidr UNADMITTED_CIDR = Cidr.parse("10.250.0.0/16");
 
-    private final Scenario scenario;
-    private final SimUnderlay underlay;
-    private final int cluster;
-    private final InMemoryAuthority authority;
-    private final InMemoryEntityClient entities;
-    private final IntentReconciler reconciler;
-    private final List<SignedRecord> history = new ArrayList<>();
-    private final TreeMap<RecordSlot, SignedRecord> published = new TreeMap<>();
-    private final FakeSigner signatures;
-    private final SimTrustRoot trustRoot;
-    private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
-    private final TreeMap<String, NodeKeys> keys = new TreeMap<>();
-    private final List<SortedSet<Integer>> communities = new ArrayList<>();
-    private final SortedMap<String, List<IpAddress>> connectors = new TreeMap<>();
-    private final Set<Integer> drained = new HashSet<>();
-    private FabricIntent fabric;
-    private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
-    private PolicyIntent policies = PolicyIntent.EMPTY;
-    private int eventsRead;
+  private final Scenario scenario;
+  private final SimUnderlay underlay;
+  private final int cluster;
+  private final InMemoryAuthority authority;
+  private final InMemoryEntityClient entities;
+  private final IntentReconciler reconciler;
+  private final List<SignedRecord> history = new ArrayList<>();
+  private final TreeMap<RecordSlot, SignedRecord> published = new TreeMap<>();
+  private final FakeSigner signatures;
+  private final SimTrustRoot trustRoot;
+  private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
+  private final TreeMap<String, NodeKeys> keys = new TreeMap<>();
+  private final List<SortedSet<Integer>> communities = new ArrayList<>();
+  private final SortedMap<String, List<IpAddress>> connectors = new TreeMap<>();
+  private final Set<Integer> drained = new HashSet<>();
+  private FabricIntent fabric;
+  private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
+  private PolicyIntent policies = PolicyIntent.EMPTY;
+  private int eventsRead;
 
-    SimAuthority(
-            Scenario scenario,
-            SimUnderlay underlay,
-            FakeSigner signatures,
-            SimTrustRoot trustRoot,
-            int cluster) {
-        this.scenario = scenario;
-        this.underlay = underlay;
-        this.cluster = cluster;
-        this.signatures = signatures;
-        this.trustRoot = trustRoot;
-        var random = new SplittableRandom(scenario.seed());
-        this.authority =
-                new InMemoryAuthority(SimCluster.name(cluster), trustRoot.authority(), random);
-        this.entities = new InMemoryEntityClient(authority);
-        this.reconciler = new IntentReconciler(entities, SimCluster.name(cluster), random);
-        scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
-        scenario.nodesOf(cluster).forEach(this::add);
-        this.fabric = fabric(scenario.podCidr(cluster).toString());
+  SimAuthority(
+      Scenario scenario,
+      SimUnderlay underlay,
+      FakeSigner signatures,
+      SimTrustRoot trustRoot,
+      int cluster) {
+    this.scenario = scenario;
+    this.underlay = underlay;
+    this.cluster = cluster;
+    this.signatures = signatures;
+    this.trustRoot = trustRoot;
+    var random = new SplittableRandom(scenario.seed());
+    this.authority = new InMemoryAuthority(SimCluster.name(cluster), trustRoot.authority(), random);
+    this.entities = new InMemoryEntityClient(authority);
+    this.reconciler = new IntentReconciler(entities, SimCluster.name(cluster), random);
+    scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
+    scenario.nodesOf(cluster).forEach(this::add);
+    this.fabric = fabric(scenario.podCidr(cluster).toString());
+  }
+
+  /** Declares the current underlay address of each connector, as an operator would. */
+  void updateConnectorAddresses() {
+    scenario.nodesOf(cluster).stream().filter(scenario::isConnector).forEach(this::add);
+    fabric =
+        new FabricIntent(
+            fabric.cluster(),
+            fabric.clusterCidrs(),
+            fabric.serviceCidrs(),
+            connectors,
+            new TreeSet<>(),
+            null,
+            CloudNetwork.NONE,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false);
+  }
+
+  private FabricIntent fabric(String... pods) {
+    return new FabricIntent(
+        SimCluster.name(cluster),
+        cidrs(pods),
+        cidrs("10.96.0.0/16"),
+        connectors,
+        new TreeSet<>(),
+        null,
+        CloudNetwork.NONE,
+        ConnectorPorts.DEFAULT,
+        FabricDns.DEFAULT,
+        false);
+  }
+
+  private void add(int node) {
+    if (scenario.isConnector(node)) {
+      connectors.put(name(node), List.of(underlay.addressOf(node)));
     }
+    var member = scenario.members().get(node);
+    var roles =
+        scenario.isConnector(node)
+            ? drained.contains(node)
+                ? List.of(Role.CLOUD, Role.CONNECTOR, Role.DRAINING)
+                : List.of(Role.CLOUD, Role.CONNECTOR)
+            : scenario.isRelay(node) ? List.of(Role.EDGE, Role.RELAY) : List.of(Role.EDGE);
+    nodes.put(
+        name(node),
+        new NodeIntent(
+            name(node),
+            "u" + node,
+            new TreeSet<>(roles),
+            "s" + member.site(),
+            "",
+            "",
+            cidrs(scenario.podCidr(cluster).block(24, node).toString()),
+            member.hasPublicAddress() ? List.<IpAddress>of(underlay.addressOf(node)) : List.of(),
+            new TreeSet<>(),
+            CloudToEdgeAccess.PODS_ONLY,
+            0));
+    keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
+  }
 
-    /** Declares the current underlay address of each connector, as an operator would. */
-    void updateConnectorAddresses() {
-        scenario.nodesOf(cluster).stream().filter(scenario::isConnector).forEach(this::add);
-        fabric =
-                new FabricIntent(
-                        fabric.cluster(),
-                        fabric.clusterCidrs(),
-                        fabric.serviceCidrs(),
-                        connectors,
-                        new TreeSet<>(),
-                        null,
-                        CloudNetwork.NONE,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false);
+  /** Adds a second pod CIDR to the fabric, or removes it again. */
+  void setExtraFabricCidr(boolean added) {
+    fabric = added ? fabric("10.244.0.0/16", "10.247.0.0/16") : fabric("10.244.0.0/16");
+  }
+
+  /**
+   * Adds a second pod CIDR to a node, or removes it again. Does nothing if the node has been
+   * removed.
+   */
+  void setExtraNodeCidr(int node, boolean added) {
+    var first = scenario.podCidr(cluster).block(24, node).toString();
+    var second =
+        cluster == 0 ? scenario.podCidr(0).block(24, 100 + node) : UNADMITTED_CIDR.block(24, node);
+    var pods = added ? cidrs(first, second.toString()) : cidrs(first);
+    if (cluster > 0) {
+      fabric = fabric(scenario.podCidr(cluster).toString(), UNADMITTED_CIDR.toString());
     }
-
-    private FabricIntent fabric(String... pods) {
-        return new FabricIntent(
-                SimCluster.name(cluster),
-                cidrs(pods),
-                cidrs("10.96.0.0/16"),
-                connectors,
+    nodes.computeIfPresent(
+        name(node),
+        (_, now) ->
+            new NodeIntent(
+                now.name(),
+                now.uid(),
+                now.roles(),
+                now.site(),
+                now.zone(),
+                now.region(),
+                pods,
+                now.publicAddresses(),
                 new TreeSet<>(),
-                null,
-                CloudNetwork.NONE,
-                ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT,
-                false);
-    }
+                CloudToEdgeAccess.PODS_ONLY,
+                0));
+  }
 
-    private void add(int node) {
-        if (scenario.isConnector(node)) {
-            connectors.put(name(node), List.of(underlay.addressOf(node)));
-        }
-        var member = scenario.members().get(node);
-        var roles =
-                scenario.isConnector(node)
-                        ? drained.contains(node)
-                                ? List.of(Role.CLOUD, Role.CONNECTOR, Role.DRAINING)
-                                : List.of(Role.CLOUD, Role.CONNECTOR)
-                        : scenario.isRelay(node)
-                                ? List.of(Role.EDGE, Role.RELAY)
-                                : List.of(Role.EDGE);
-        nodes.put(
-                name(node),
-                new NodeIntent(
-                        name(node),
-                        "u" + node,
-                        new TreeSet<>(roles),
-                        "s" + member.site(),
-                        "",
-                        "",
-                        cidrs(scenario.podCidr(cluster).block(24, node).toString()),
-                        member.hasPublicAddress()
-                                ? List.<IpAddress>of(underlay.addressOf(node))
-                                : List.of(),
-                        new TreeSet<>(),
-                        CloudToEdgeAccess.PODS_ONLY,
-                        0));
-        keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
-    }
+  void drain(int connector, boolean drain) {
+    var _ = drain ? drained.add(connector) : drained.remove(connector);
+    add(connector);
+  }
 
-    /** Adds a second pod CIDR to the fabric, or removes it again. */
-    void setExtraFabricCidr(boolean added) {
-        fabric = added ? fabric("10.244.0.0/16", "10.247.0.0/16") : fabric("10.244.0.0/16");
-    }
+  static String name(int node) {
+    return "n" + node;
+  }
 
-    /**
-     * Adds a second pod CIDR to a node, or removes it again. Does nothing if the node has been
-     * removed.
-     */
-    void setExtraNodeCidr(int node, boolean added) {
-        var first = scenario.podCidr(cluster).block(24, node).toString();
-        var second =
-                cluster == 0
-                        ? scenario.podCidr(0).block(24, 100 + node)
-                        : UNADMITTED_CIDR.block(24, node);
-        var pods = added ? cidrs(first, second.toString()) : cidrs(first);
-        if (cluster > 0) {
-            fabric = fabric(scenario.podCidr(cluster).toString(), UNADMITTED_CIDR.toString());
-        }
-        nodes.computeIfPresent(
-                name(node),
-                (_, now) ->
-                        new NodeIntent(
-                                now.name(),
-                                now.uid(),
-                                now.roles(),
-                                now.site(),
-                                now.zone(),
-                                now.region(),
-                                pods,
-                                now.publicAddresses(),
-                                new TreeSet<>(),
-                                CloudToEdgeAccess.PODS_ONLY,
-                                0));
-    }
+  void join(int community, int node) {
+    communities.get(community).add(node);
+  }
 
-    void drain(int connector, boolean drain) {
-        var _ = drain ? drained.add(connector) : drained.remove(connector);
-        add(connector);
-    }
+  void leave(int community, int node) {
+    communities.get(community).remove(node);
+  }
 
-    static String name(int node) {
-        return "n" + node;
-    }
+  void remove(int node) {
+    nodes.remove(name(node));
+    communities.forEach(each -> each.remove(node));
+  }
 
-    void join(int community, int node) {
-        communities.get(community).add(node);
-    }
+  /** Sets the desired services and returns whether they have changed. */
+  boolean setServices(SortedMap<String, Intent.ServiceIntent> desired) {
+    boolean changed = !desired.equals(services);
+    services = desired;
+    return changed;
+  }
 
-    void leave(int community, int node) {
-        communities.get(community).remove(node);
-    }
+  /** Sets the desired network policies and pods. */
+  void setPolicies(PolicyIntent desired) {
+    policies = desired;
+  }
 
-    void remove(int node) {
-        nodes.remove(name(node));
-        communities.forEach(each -> each.remove(node));
-    }
+  /** Returns whether a node is still part of the desired state. */
+  public boolean isDesired(int node) {
+    return nodes.containsKey(name(node));
+  }
 
-    /** Sets the desired services and returns whether they have changed. */
-    boolean setServices(SortedMap<String, Intent.ServiceIntent> desired) {
-        boolean changed = !desired.equals(services);
-        services = desired;
-        return changed;
-    }
+  /** Returns whether two edges share a Community, so that their pods should reach each other. */
+  public boolean shareCommunity(int a, int b) {
+    return communities.stream().anyMatch(each -> each.contains(a) && each.contains(b));
+  }
 
-    /** Sets the desired network policies and pods. */
-    void setPolicies(PolicyIntent desired) {
-        policies = desired;
-    }
+  /** Returns the nodes of each Community, including those of other clusters. */
+  List<SortedSet<Integer>> communities() {
+    return communities;
+  }
 
-    /** Returns whether a node is still part of the desired state. */
-    public boolean isDesired(int node) {
-        return nodes.containsKey(name(node));
+  /** Returns the desired state, without the parts that concern other clusters. */
+  Intent intent() {
+    var desired = new TreeMap<String, CommunityIntent>();
+    for (int i = 0; i < communities.size(); i++) {
+      var members = new TreeSet<String>();
+      communities.get(i).stream()
+          .filter(this::isDesired)
+          .forEach(node -> members.add(fabric.cluster() + "." + name(node)));
+      // Only the host declares the Communities that include other clusters.
+      if (cluster == 0 || members.size() == communities.get(i).size()) {
+        desired.put("c" + i, new CommunityIntent("c" + i, members));
+      }
     }
+    return new Intent(fabric, nodes, desired, services, ClusterSetIntent.NONE, PolicyIntent.EMPTY)
+        .withPolicies(policies);
+  }
 
-    /** Returns whether two edges share a Community, so that their pods should reach each other. */
-    public boolean shareCommunity(int a, int b) {
-        return communities.stream().anyMatch(each -> each.contains(a) && each.contains(b));
+  /**
+   * Passes a desired state to the authority and returns the records that it has signed since the
+   * previous call.
+   *
+   * @param retry receives the delay after which deferred policy records must be reconciled
+   */
+  List<SignedRecord> reconcile(Intent intent, Instant now, Consumer<Duration> retry) {
+    try {
+      var desired = new IntentReconciler.DesiredState(intent, keys, new TreeSet<>());
+      reconciler.reconcile(desired);
+      var retryAfter = reconciler.reconcilePolicies(desired, false, now).retryAfter();
+      if (retryAfter != null) {
+        retry.accept(retryAfter);
+      }
+    } catch (IntentReconciler.NoReplyException journalFailure) {
+      // Records that were signed before the journal failed are still published.
+    } catch (InterruptedException unexpected) {
+      throw new IllegalStateException(
+          "unexpected interrupt: in-memory entities never block", unexpected);
     }
+    var newRecords =
+        authority.since(eventsRead).stream()
+            .flatMap(event -> authority.published(event).stream())
+            .toList();
+    eventsRead = authority.eventCount();
+    newRecords.forEach(record -> {
+      signatures.register(record);
+      history.add(record);
+      published.put(record.slot(), record);
+    });
+    return newRecords;
+  }
 
-    /** Returns the nodes of each Community, including those of other clusters. */
-    List<SortedSet<Integer>> communities() {
-        return communities;
-    }
+  /** Makes the next {@code times} writes to the authority's journal fail. */
+  void failNext(int times) {
+    entities.failNext(times);
+  }
 
-    /** Returns the desired state, without the parts that concern other clusters. */
-    Intent intent() {
-        var desired = new TreeMap<String, CommunityIntent>();
-        for (int i = 0; i < communities.size(); i++) {
-            var members = new TreeSet<String>();
-            communities.get(i).stream()
-                    .filter(this::isDesired)
-                    .forEach(node -> members.add(fabric.cluster() + "." + name(node)));
-            // Only the host declares the Communities that include other clusters.
-            if (cluster == 0 || members.size() == communities.get(i).size()) {
-                desired.put("c" + i, new CommunityIntent("c" + i, members));
-            }
-        }
-        return new Intent(
-                        fabric, nodes, desired, services, ClusterSetIntent.NONE, PolicyIntent.EMPTY)
-                .withPolicies(policies);
-    }
+  /** Returns the latest record that the authority has published in each slot. */
+  public List<SignedRecord> published() {
+    return List.copyOf(published.values());
+  }
 
-    /**
-     * Passes a desired state to the authority and returns the records that it has signed since the
-     * previous call.
-     *
-     * @param retry receives the delay after which deferred policy records must be reconciled
-     */
-    List<SignedRecord> reconcile(Intent intent, Instant now, Consumer<Duration> retry) {
-        try {
-            var desired = new IntentReconciler.DesiredState(intent, keys, new TreeSet<>());
-            reconciler.reconcile(desired);
-            var retryAfter = reconciler.reconcilePolicies(desired, false, now).retryAfter();
-            if (retryAfter != null) {
-                retry.accept(retryAfter);
-            }
-        } catch (IntentReconciler.NoReplyException journalFailure) {
-            // Records that were signed before the journal failed are still published.
-        } catch (InterruptedException unexpected) {
-            throw new IllegalStateException(
-                    "unexpected interrupt: in-memory entities never block", unexpected);
-        }
-        var newRecords =
-                authority.since(eventsRead).stream()
-                        .flatMap(event -> authority.published(event).stream())
-                        .toList();
-        eventsRead = authority.eventCount();
-        newRecords.forEach(record -> {
-            signatures.register(record);
-            history.add(record);
-            published.put(record.slot(), record);
-        });
-        return newRecords;
-    }
+  /** Returns every record that the authority has published, oldest first. */
+  public List<SignedRecord> history() {
+    return Collections.unmodifiableList(history);
+  }
 
-    /** Makes the next {@code times} writes to the authority's journal fail. */
-    void failNext(int times) {
-        entities.failNext(times);
+  List<SignedRecord> enrollment(int node) {
+    var records =
+        new ArrayList<>(OfflineAuthorityRunner.recordsFor(name(node), published.values()));
+    if (!records.contains(trustRoot.bundle())) {
+      records.add(trustRoot.bundle());
     }
+    return records;
+  }
 
-    /** Returns the latest record that the authority has published in each slot. */
-    public List<SignedRecord> published() {
-        return List.copyOf(published.values());
-    }
-
-    /** Returns every record that the authority has published, oldest first. */
-    public List<SignedRecord> history() {
-        return Collections.unmodifiableList(history);
-    }
-
-    List<SignedRecord> enrollment(int node) {
-        var records =
-                new ArrayList<>(OfflineAuthorityRunner.recordsFor(name(node), published.values()));
-        if (!records.contains(trustRoot.bundle())) {
-            records.add(trustRoot.bundle());
-        }
-        return records;
-    }
-
-    private static SortedSet<Cidr> cidrs(String... cidrs) {
-        return Stream.of(cidrs).map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
-    }
+  private static SortedSet<Cidr> cidrs(String... cidrs) {
+    return Stream.of(cidrs).map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
+  }
 }

@@ -21,185 +21,178 @@ import org.jspecify.annotations.Nullable;
  * but not a reboot.
  */
 public final class SimHost {
-    private final SimKernelDriver<IpResource> ip;
-    private final SimKernelDriver<FilterResource> filter;
-    private final SimKernelDriver<Conflist> cni;
-    private final SimKernelDriver<IpResource> paths;
-    private final MemoryServiceTable services = new MemoryServiceTable();
-    private final InjectedFaults relayFaults;
-    private final InjectedFaults directFaults;
-    private final SimIkeDaemon relay;
-    private final @Nullable SimIkeDaemon direct;
-    private final @Nullable SimIkeDaemon endToEnd;
-    private @Nullable KernelTables tables;
-    private long tablesVersion = -1;
-    private boolean on;
+  private final SimKernelDriver<IpResource> ip;
+  private final SimKernelDriver<FilterResource> filter;
+  private final SimKernelDriver<Conflist> cni;
+  private final SimKernelDriver<IpResource> paths;
+  private final MemoryServiceTable services = new MemoryServiceTable();
+  private final InjectedFaults relayFaults;
+  private final InjectedFaults directFaults;
+  private final SimIkeDaemon relay;
+  private final @Nullable SimIkeDaemon direct;
+  private final @Nullable SimIkeDaemon endToEnd;
+  private @Nullable KernelTables tables;
+  private long tablesVersion = -1;
+  private boolean on;
 
-    /**
-     * Creates a simulated host that is powered off.
-     *
-     * @param direct the IKE daemon for direct tunnels, or null on a connector
-     */
-    SimHost(
-            CrashPoint crashPoint,
-            SimIkeDaemon relay,
-            @Nullable SimIkeDaemon direct,
-            @Nullable SimIkeDaemon endToEnd) {
-        this.ip = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
-        this.filter = new SimKernelDriver<>("nft", new InjectedFaults(crashPoint));
-        this.cni = new SimKernelDriver<>("cni", new InjectedFaults(crashPoint));
-        this.paths = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
-        this.relayFaults = new InjectedFaults(crashPoint);
-        this.directFaults = new InjectedFaults(crashPoint);
-        this.relay = relay;
-        this.direct = direct;
-        this.endToEnd = endToEnd;
-    }
+  /**
+   * Creates a simulated host that is powered off.
+   *
+   * @param direct the IKE daemon for direct tunnels, or null on a connector
+   */
+  SimHost(
+      CrashPoint crashPoint,
+      SimIkeDaemon relay,
+      @Nullable SimIkeDaemon direct,
+      @Nullable SimIkeDaemon endToEnd) {
+    this.ip = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
+    this.filter = new SimKernelDriver<>("nft", new InjectedFaults(crashPoint));
+    this.cni = new SimKernelDriver<>("cni", new InjectedFaults(crashPoint));
+    this.paths = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
+    this.relayFaults = new InjectedFaults(crashPoint);
+    this.directFaults = new InjectedFaults(crashPoint);
+    this.relay = relay;
+    this.direct = direct;
+    this.endToEnd = endToEnd;
+  }
 
-    public SimKernelDriver<IpResource> ip() {
-        return ip;
-    }
+  public SimKernelDriver<IpResource> ip() {
+    return ip;
+  }
 
-    public SimKernelDriver<FilterResource> filter() {
-        return filter;
-    }
+  public SimKernelDriver<FilterResource> filter() {
+    return filter;
+  }
 
-    public SimKernelDriver<Conflist> cni() {
-        return cni;
-    }
+  public SimKernelDriver<Conflist> cni() {
+    return cni;
+  }
 
-    public SimKernelDriver<IpResource> paths() {
-        return paths;
-    }
+  public SimKernelDriver<IpResource> paths() {
+    return paths;
+  }
 
-    public MemoryServiceTable services() {
-        return services;
-    }
+  public MemoryServiceTable services() {
+    return services;
+  }
 
-    public SimIkeDaemon relay() {
-        return relay;
-    }
+  public SimIkeDaemon relay() {
+    return relay;
+  }
 
-    public @Nullable SimIkeDaemon direct() {
-        return direct;
-    }
+  public @Nullable SimIkeDaemon direct() {
+    return direct;
+  }
 
-    public @Nullable SimIkeDaemon endToEnd() {
-        return endToEnd;
-    }
+  public @Nullable SimIkeDaemon endToEnd() {
+    return endToEnd;
+  }
 
-    InjectedFaults relayFaults() {
-        return relayFaults;
-    }
+  InjectedFaults relayFaults() {
+    return relayFaults;
+  }
 
-    InjectedFaults directFaults() {
-        return directFaults;
-    }
+  InjectedFaults directFaults() {
+    return directFaults;
+  }
 
-    /** Returns the IKE daemon that listens on a UDP port, or null if there is none. */
-    @Nullable SimIkeDaemon daemon(int port) {
-        if (relay.port() == port) {
-            return relay;
-        }
-        return direct != null && direct.port() == port ? direct : null;
+  /** Returns the IKE daemon that listens on a UDP port, or null if there is none. */
+  @Nullable SimIkeDaemon daemon(int port) {
+    if (relay.port() == port) {
+      return relay;
     }
+    return direct != null && direct.port() == port ? direct : null;
+  }
 
-    /**
-     * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an
-     * edge, the daemons for direct and end-to-end tunnels.
-     */
-    public List<SimIkeDaemon> daemons() {
-        return direct == null || endToEnd == null
-                ? List.of(relay)
-                : List.of(relay, direct, endToEnd);
-    }
+  /**
+   * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an edge,
+   * the daemons for direct and end-to-end tunnels.
+   */
+  public List<SimIkeDaemon> daemons() {
+    return direct == null || endToEnd == null ? List.of(relay) : List.of(relay, direct, endToEnd);
+  }
 
-    public boolean isOn() {
-        return on;
-    }
+  public boolean isOn() {
+    return on;
+  }
 
-    void powerOn() {
-        on = true;
-        daemons().forEach(SimIkeDaemon::start);
-    }
+  void powerOn() {
+    on = true;
+    daemons().forEach(SimIkeDaemon::start);
+  }
 
-    void powerOff() {
-        on = false;
-        ip.clear();
-        filter.clear();
-        cni.clear();
-        paths.clear();
-        services.drift();
-        daemons().forEach(SimIkeDaemon::stop);
-    }
+  void powerOff() {
+    on = false;
+    ip.clear();
+    filter.clear();
+    cni.clear();
+    paths.clear();
+    services.drift();
+    daemons().forEach(SimIkeDaemon::stop);
+  }
 
-    /** Cancels all pending injected faults in the host's drivers. */
-    void clearFaults() {
-        faults().forEach(InjectedFaults::clear);
-    }
+  /** Cancels all pending injected faults in the host's drivers. */
+  void clearFaults() {
+    faults().forEach(InjectedFaults::clear);
+  }
 
-    /** Returns whether any driver reported success for a change that is still not fully applied. */
-    public boolean hasFalseSuccess() {
-        return faults().anyMatch(InjectedFaults::hasFalseSuccess);
-    }
+  /** Returns whether any driver reported success for a change that is still not fully applied. */
+  public boolean hasFalseSuccess() {
+    return faults().anyMatch(InjectedFaults::hasFalseSuccess);
+  }
 
-    /**
-     * Returns whether any driver falsely reported success and the node agent has not read that
-     * driver's state since.
-     */
-    public boolean hasUndetectedFault() {
-        return faults().anyMatch(InjectedFaults::hasUndetectedFault);
-    }
+  /**
+   * Returns whether any driver falsely reported success and the node agent has not read that
+   * driver's state since.
+   */
+  public boolean hasUndetectedFault() {
+    return faults().anyMatch(InjectedFaults::hasUndetectedFault);
+  }
 
-    private Stream<InjectedFaults> faults() {
-        return Stream.of(
-                ip.faults(),
-                filter.faults(),
-                cni.faults(),
-                paths.faults(),
-                relayFaults,
-                directFaults);
-    }
+  private Stream<InjectedFaults> faults() {
+    return Stream.of(
+        ip.faults(), filter.faults(), cni.faults(), paths.faults(), relayFaults, directFaults);
+  }
 
-    /**
-     * Returns whether injected faults have made both the route driver and the filter driver report
-     * success without applying a change. Both safeguards against unencrypted traffic may then be
-     * missing, so the simulator tolerates a leak from this host.
-     */
-    public boolean cannotFailClosed() {
-        return ip.faults().hasFalseSuccess() && filter.faults().hasFalseSuccess();
-    }
+  /**
+   * Returns whether injected faults have made both the route driver and the filter driver report
+   * success without applying a change. Both safeguards against unencrypted traffic may then be
+   * missing, so the simulator tolerates a leak from this host.
+   */
+  public boolean cannotFailClosed() {
+    return ip.faults().hasFalseSuccess() && filter.faults().hasFalseSuccess();
+  }
 
-    /** Returns a counter that increases with every change to the host's kernel state or IKE SAs. */
-    public long changes() {
-        return kernelChanges()
-                + relay.changes()
-                + (direct == null ? 0 : direct.changes())
-                + (endToEnd == null ? 0 : endToEnd.changes());
-    }
+  /** Returns a counter that increases with every change to the host's kernel state or IKE SAs. */
+  public long changes() {
+    return kernelChanges()
+        + relay.changes()
+        + (direct == null ? 0 : direct.changes())
+        + (endToEnd == null ? 0 : endToEnd.changes());
+  }
 
-    private long kernelChanges() {
-        return ip.changes() + filter.changes() + cni.changes() + paths.changes();
-    }
+  private long kernelChanges() {
+    return ip.changes() + filter.changes() + cni.changes() + paths.changes();
+  }
 
-    /** Returns a snapshot of the host's current routes and filter rules. */
-    public KernelTables tables() {
-        var cached = tables;
-        long changes = kernelChanges();
-        if (cached == null || tablesVersion != changes) {
-            cached = KernelTables.of(this);
-            tables = cached;
-            tablesVersion = changes;
-        }
-        return cached;
+  /** Returns a snapshot of the host's current routes and filter rules. */
+  public KernelTables tables() {
+    var cached = tables;
+    long changes = kernelChanges();
+    if (cached == null || tablesVersion != changes) {
+      cached = KernelTables.of(this);
+      tables = cached;
+      tablesVersion = changes;
     }
+    return cached;
+  }
 
-    static boolean anyContains(Iterable<Cidr> cidrs, IpAddress address) {
-        for (var cidr : cidrs) {
-            if (cidr.contains(address)) {
-                return true;
-            }
-        }
-        return false;
+  static boolean anyContains(Iterable<Cidr> cidrs, IpAddress address) {
+    for (var cidr : cidrs) {
+      if (cidr.contains(address)) {
+        return true;
+      }
     }
+    return false;
+  }
 }

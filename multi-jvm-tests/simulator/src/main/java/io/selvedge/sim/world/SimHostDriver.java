@@ -32,219 +32,198 @@ import java.util.stream.Stream;
  * that normally run them.
  */
 final class SimHostDriver {
-    private static final long TICK_MILLIS = 1_000;
+  private static final long TICK_MILLIS = 1_000;
 
-    private final SimNode node;
-    private final Consumer<NodeInput> core;
-    private final DriverOperationCounter ledger = new DriverOperationCounter();
-    private final Reconciler reconciler;
-    private final PathController paths;
-    private final SimIkeProber ikeProber;
-    private final SimNatTraversal traversal;
-    private long hangsUntil;
-    private long tracedOperations;
-    private boolean pathsDue;
+  private final SimNode node;
+  private final Consumer<NodeInput> core;
+  private final DriverOperationCounter ledger = new DriverOperationCounter();
+  private final Reconciler reconciler;
+  private final PathController paths;
+  private final SimIkeProber ikeProber;
+  private final SimNatTraversal traversal;
+  private long hangsUntil;
+  private long tracedOperations;
+  private boolean pathsDue;
 
-    SimHostDriver(SimNode node, Consumer<NodeInput> core) {
-        this.node = node;
-        this.core = core;
-        var host = node.host();
-        var key = SimNode.ikeKey(node.number());
-        var relay = new SimIpsecBackend(host.relay(), key, host.relayFaults());
-        var directDaemon = host.direct();
-        var direct =
-                directDaemon == null
-                        ? null
-                        : new SimIpsecBackend(directDaemon, key, host.directFaults());
-        var endToEndDaemon = host.endToEnd();
-        var endToEnd =
-                endToEndDaemon == null
-                        ? null
-                        : new SimIpsecBackend(endToEndDaemon, key, host.directFaults());
-        var stages = new ArrayList<ReconcileStage<?>>();
-        stages.add(ReconcileStage.protective("routes", host.ip(), Plan::ip));
-        stages.add(ReconcileStage.protective("filter", host.filter(), Plan::filter));
-        stages.add(ReconcileStage.dependent("cni", host.cni(), Plan::cni));
-        stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
-        if (direct != null) {
-            stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
-        }
-        if (endToEnd != null) {
-            stages.add(ReconcileStage.dependent("ipsec-end-to-end", endToEnd, Plan::endToEnd));
-        }
-        var pathProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
-        reconciler =
-                new Reconciler(
-                        stages,
-                        ledger,
-                        new ActiveProblems(),
-                        new ComponentHeartbeats(node.clock()::monotonicMillis),
-                        node.clock());
-        var connectorProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
-        ikeProber = new SimIkeProber(node);
-        traversal = new SimNatTraversal(node);
-        paths =
-                new PathController(
-                        new PathController.Dependencies(
-                                relay,
-                                direct,
-                                endToEnd,
-                                host.paths(),
-                                ledger,
-                                new FlightRecorder(node.clock()::monotonicMillis),
-                                core,
-                                (source, tos, listener) ->
-                                        new SimProber(
-                                                node,
-                                                source,
-                                                tos,
-                                                listener,
-                                                pathProbeRate,
-                                                SimProber.PATH_MILLIS),
-                                (source, _, listener) ->
-                                        new SimProber(
-                                                node,
-                                                source,
-                                                0,
-                                                listener,
-                                                connectorProbeRate,
-                                                SimProber.CONNECTOR_MILLIS),
-                                kind ->
-                                        (source, _, listener) ->
-                                                new SimProber(node, source, listener, kind),
-                                ikeProber::withListener,
-                                traversal::withListener,
-                                new PodTrafficIdleTracker(node.clock()::monotonicMillis),
-                                node.clock()),
-                        node.clock()::monotonicMillis,
-                        this::runPathTask);
-        Stream.of(relay, direct, endToEnd)
-                .filter(Objects::nonNull)
-                .forEach(daemon -> {
-                    daemon.onChange(this::schedulePathReconcile);
-                    daemon.onReconnect(this::suspectDrift);
-                });
+  SimHostDriver(SimNode node, Consumer<NodeInput> core) {
+    this.node = node;
+    this.core = core;
+    var host = node.host();
+    var key = SimNode.ikeKey(node.number());
+    var relay = new SimIpsecBackend(host.relay(), key, host.relayFaults());
+    var directDaemon = host.direct();
+    var direct =
+        directDaemon == null ? null : new SimIpsecBackend(directDaemon, key, host.directFaults());
+    var endToEndDaemon = host.endToEnd();
+    var endToEnd =
+        endToEndDaemon == null
+            ? null
+            : new SimIpsecBackend(endToEndDaemon, key, host.directFaults());
+    var stages = new ArrayList<ReconcileStage<?>>();
+    stages.add(ReconcileStage.protective("routes", host.ip(), Plan::ip));
+    stages.add(ReconcileStage.protective("filter", host.filter(), Plan::filter));
+    stages.add(ReconcileStage.dependent("cni", host.cni(), Plan::cni));
+    stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
+    if (direct != null) {
+      stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
     }
-
-    /** Returns the number of operations applied to the host so far. */
-    long operations() {
-        return ledger.entries().values().stream()
-                .mapToLong(DriverOperationCounter.Entry::count)
-                .sum();
+    if (endToEnd != null) {
+      stages.add(ReconcileStage.dependent("ipsec-end-to-end", endToEnd, Plan::endToEnd));
     }
+    var pathProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
+    reconciler =
+        new Reconciler(
+            stages,
+            ledger,
+            new ActiveProblems(),
+            new ComponentHeartbeats(node.clock()::monotonicMillis),
+            node.clock());
+    var connectorProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
+    ikeProber = new SimIkeProber(node);
+    traversal = new SimNatTraversal(node);
+    paths =
+        new PathController(
+            new PathController.Dependencies(
+                relay,
+                direct,
+                endToEnd,
+                host.paths(),
+                ledger,
+                new FlightRecorder(node.clock()::monotonicMillis),
+                core,
+                (source, tos, listener) ->
+                    new SimProber(
+                        node, source, tos, listener, pathProbeRate, SimProber.PATH_MILLIS),
+                (source, _, listener) ->
+                    new SimProber(
+                        node, source, 0, listener, connectorProbeRate, SimProber.CONNECTOR_MILLIS),
+                kind -> (source, _, listener) -> new SimProber(node, source, listener, kind),
+                ikeProber::withListener,
+                traversal::withListener,
+                new PodTrafficIdleTracker(node.clock()::monotonicMillis),
+                node.clock()),
+            node.clock()::monotonicMillis,
+            this::runPathTask);
+    Stream.of(relay, direct, endToEnd)
+        .filter(Objects::nonNull)
+        .forEach(daemon -> {
+          daemon.onChange(this::schedulePathReconcile);
+          daemon.onReconnect(this::suspectDrift);
+        });
+  }
 
-    void hang(long millis) {
-        hangsUntil = node.world().timeline().now() + millis;
+  /** Returns the number of operations applied to the host so far. */
+  long operations() {
+    return ledger.entries().values().stream().mapToLong(DriverOperationCounter.Entry::count).sum();
+  }
+
+  void hang(long millis) {
+    hangsUntil = node.world().timeline().now() + millis;
+  }
+
+  private void suspectDrift() {
+    node.later(0, () -> core.accept(new NodeInput.DriftSuspected()));
+  }
+
+  void reconcile(NodeEffect.Reconcile pass) {
+    long wait = hangsUntil - node.world().timeline().now();
+    if (wait > 0) {
+      node.later(wait, () -> reconcile(pass));
+      return;
     }
-
-    private void suspectDrift() {
-        node.later(0, () -> core.accept(new NodeInput.DriftSuspected()));
+    if (pass.kind() == ReconcileKind.REASONS_ONLY) {
+      core.accept(new NodeInput.PlanApplied(pass.plan()));
+      return;
     }
-
-    void reconcile(NodeEffect.Reconcile pass) {
-        long wait = hangsUntil - node.world().timeline().now();
-        if (wait > 0) {
-            node.later(wait, () -> reconcile(pass));
-            return;
-        }
-        if (pass.kind() == ReconcileKind.REASONS_ONLY) {
-            core.accept(new NodeInput.PlanApplied(pass.plan()));
-            return;
-        }
-        try {
-            boolean complete =
-                    reconciler.reconcile(pass.plan(), pass.kind() == ReconcileKind.DRIFT);
-            traceOperations();
-            if (!complete) {
-                node.world().trace(node.number(), () -> "failed to apply part of the plan");
-                core.accept(new NodeInput.PlanPartlyApplied(pass.plan()));
-                return;
-            }
-            node.world().observer().onPlanApplied(node, pass.plan());
-            core.accept(new NodeInput.PlanApplied(pass.plan()));
-        } catch (IOException failed) {
-            node.world()
-                    .trace(node.number(), () -> "failed to apply the plan: " + failed.getMessage());
-            core.accept(new NodeInput.ReconcileFailed());
-        }
+    try {
+      boolean complete = reconciler.reconcile(pass.plan(), pass.kind() == ReconcileKind.DRIFT);
+      traceOperations();
+      if (!complete) {
+        node.world().trace(node.number(), () -> "failed to apply part of the plan");
+        core.accept(new NodeInput.PlanPartlyApplied(pass.plan()));
+        return;
+      }
+      node.world().observer().onPlanApplied(node, pass.plan());
+      core.accept(new NodeInput.PlanApplied(pass.plan()));
+    } catch (IOException failed) {
+      node.world().trace(node.number(), () -> "failed to apply the plan: " + failed.getMessage());
+      core.accept(new NodeInput.ReconcileFailed());
     }
+  }
 
-    void updatePaths(Plan plan) {
-        if (paths.setPlan(plan)) {
+  void updatePaths(Plan plan) {
+    if (paths.setPlan(plan)) {
+      reconcilePaths();
+    }
+  }
+
+  void recheckPaths() {
+    paths.recheck();
+    reconcilePaths();
+  }
+
+  void recheckPath(Subject peer) {
+    paths.recheck(peer);
+  }
+
+  /** Runs the path controller's periodic work and schedules the next run in one second. */
+  void tick() {
+    paths.tick();
+    reconcilePaths();
+    node.later(TICK_MILLIS, this::tick);
+  }
+
+  private void runPathTask(BooleanSupplier task) {
+    if (task.getAsBoolean()) {
+      reconcilePaths();
+    }
+  }
+
+  void onIkeProbeReply(IkeEndpoint probe) {
+    ikeProber.receive(probe);
+  }
+
+  void onStunBinding(UdpEndpoint from, SimNatTraversal.Binding binding) {
+    traversal.receive(from, binding);
+  }
+
+  private void schedulePathReconcile() {
+    if (!pathsDue) {
+      pathsDue = true;
+      node.later(
+          1,
+          () -> {
+            pathsDue = false;
             reconcilePaths();
-        }
+          });
     }
+  }
 
-    void recheckPaths() {
-        paths.recheck();
-        reconcilePaths();
+  private void reconcilePaths() {
+    var pathPlan = paths.plan();
+    if (pathPlan == null) {
+      return;
     }
+    try {
+      paths.reconcile();
+      traceOperations();
+      node.world().observer().onPathsReconciled(node, pathPlan);
+    } catch (IOException failed) {
+      node.world().trace(node.number(), () -> "failed to reconcile paths: " + failed.getMessage());
+    }
+  }
 
-    void recheckPath(Subject peer) {
-        paths.recheck(peer);
+  private void traceOperations() {
+    long operations = operations();
+    if (operations != tracedOperations) {
+      tracedOperations = operations;
+      node.world().trace(node.number(), () -> "host operations: " + causes());
     }
+  }
 
-    /** Runs the path controller's periodic work and schedules the next run in one second. */
-    void tick() {
-        paths.tick();
-        reconcilePaths();
-        node.later(TICK_MILLIS, this::tick);
-    }
-
-    private void runPathTask(BooleanSupplier task) {
-        if (task.getAsBoolean()) {
-            reconcilePaths();
-        }
-    }
-
-    void onIkeProbeReply(IkeEndpoint probe) {
-        ikeProber.receive(probe);
-    }
-
-    void onStunBinding(UdpEndpoint from, SimNatTraversal.Binding binding) {
-        traversal.receive(from, binding);
-    }
-
-    private void schedulePathReconcile() {
-        if (!pathsDue) {
-            pathsDue = true;
-            node.later(
-                    1,
-                    () -> {
-                        pathsDue = false;
-                        reconcilePaths();
-                    });
-        }
-    }
-
-    private void reconcilePaths() {
-        var pathPlan = paths.plan();
-        if (pathPlan == null) {
-            return;
-        }
-        try {
-            paths.reconcile();
-            traceOperations();
-            node.world().observer().onPathsReconciled(node, pathPlan);
-        } catch (IOException failed) {
-            node.world()
-                    .trace(
-                            node.number(),
-                            () -> "failed to reconcile paths: " + failed.getMessage());
-        }
-    }
-
-    private void traceOperations() {
-        long operations = operations();
-        if (operations != tracedOperations) {
-            tracedOperations = operations;
-            node.world().trace(node.number(), () -> "host operations: " + causes());
-        }
-    }
-
-    private String causes() {
-        return ledger.entries().entrySet().stream()
-                .map(each -> each.getKey() + " " + each.getValue().lastCause())
-                .collect(Collectors.joining("; "));
-    }
+  private String causes() {
+    return ledger.entries().entrySet().stream()
+        .map(each -> each.getKey() + " " + each.getValue().lastCause())
+        .collect(Collectors.joining("; "));
+  }
 }

@@ -10,33 +10,33 @@ import java.util.function.Consumer;
 
 /** Sends IKE probes over the simulated underlay from a dedicated UDP port. */
 final class SimIkeProber implements IkeProber {
-    static final int PORT = 4_999;
+  static final int PORT = 4_999;
 
-    private final SimNode node;
+  private final SimNode node;
 
-    private Consumer<IkeEndpoint> listener = _ -> {};
+  private Consumer<IkeEndpoint> listener = _ -> {};
 
-    SimIkeProber(SimNode node) {
-        this.node = node;
-    }
+  SimIkeProber(SimNode node) {
+    this.node = node;
+  }
 
-    SimIkeProber withListener(Consumer<IkeEndpoint> newListener) {
-        listener = newListener;
-        return this;
-    }
+  SimIkeProber withListener(Consumer<IkeEndpoint> newListener) {
+    listener = newListener;
+    return this;
+  }
 
-    /** Handles the reply of an IKE daemon to a probe. */
-    void receive(IkeEndpoint probe) {
-        listener.accept(probe);
-    }
+  /** Handles the reply of an IKE daemon to a probe. */
+  void receive(IkeEndpoint probe) {
+    listener.accept(probe);
+  }
 
-    @Override
-    public void probe(IkeEndpoint probe) {
-        var packet = new IkePacket.Probe(false);
-        var to = new UdpEndpoint(probe.address(), probe.port());
-        node.world().underlay().send(node.number(), PORT, to, packet.size(), packet);
-    }
+  @Override
+  public void probe(IkeEndpoint probe) {
+    var packet = new IkePacket.Probe(false);
+    var to = new UdpEndpoint(probe.address(), probe.port());
+    node.world().underlay().send(node.number(), PORT, to, packet.size(), packet);
+  }
 
-    @Override
-    public void close() {}
+  @Override
+  public void close() {}
 }

@@ -17,57 +17,59 @@ import org.jspecify.annotations.Nullable;
  * encapsulation is not simulated.
  */
 final class SimNatTraversal implements NatTraversal {
-    private static final int STUN_PORT = 3478;
-    private static final int PACKET_BYTES = 60;
+  private static final int STUN_PORT = 3478;
+  private static final int PACKET_BYTES = 60;
 
-    private final SimNode node;
-    private Consumer<StunResult> listener = _ -> {};
-    private Set<IpAddress> stunClients = Set.of();
+  private final SimNode node;
+  private Consumer<StunResult> listener = _ -> {};
+  private Set<IpAddress> stunClients = Set.of();
 
-    /**
-     * A simulated STUN binding message: a request if {@code seen} is null, otherwise a response
-     * with the observed endpoint.
-     */
-    record Binding(@Nullable UdpEndpoint seen) {}
+  /**
+   * A simulated STUN binding message: a request if {@code seen} is null, otherwise a response with
+   * the observed endpoint.
+   */
+  record Binding(@Nullable UdpEndpoint seen) {}
 
-    private record Keepalive() {}
+  private record Keepalive() {}
 
-    SimNatTraversal(SimNode node) {
-        this.node = node;
+  SimNatTraversal(SimNode node) {
+    this.node = node;
+  }
+
+  SimNatTraversal withListener(Consumer<StunResult> newListener) {
+    listener = newListener;
+    return this;
+  }
+
+  @Override
+  public void apply(NatTraversalActions actions) {
+    stunClients = actions.stunClients().keySet();
+    actions
+        .punches()
+        .forEach(to ->
+            send(
+                IpsecResource.Connection.NAT_PORT,
+                new UdpEndpoint(to.address(), to.port()),
+                new Keepalive()));
+    actions
+        .stunServers()
+        .forEach(to ->
+            send(
+                IpsecResource.Connection.NAT_PORT,
+                new UdpEndpoint(to, STUN_PORT),
+                new Binding(null)));
+  }
+
+  void receive(UdpEndpoint from, Binding binding) {
+    var seen = binding.seen();
+    if (seen != null) {
+      listener.accept(new StunResult(from.address(), seen.address(), seen.port()));
+    } else if (stunClients.contains(from.address())) {
+      send(STUN_PORT, from, new Binding(from));
     }
+  }
 
-    SimNatTraversal withListener(Consumer<StunResult> newListener) {
-        listener = newListener;
-        return this;
-    }
-
-    @Override
-    public void apply(NatTraversalActions actions) {
-        stunClients = actions.stunClients().keySet();
-        actions.punches()
-                .forEach(to ->
-                        send(
-                                IpsecResource.Connection.NAT_PORT,
-                                new UdpEndpoint(to.address(), to.port()),
-                                new Keepalive()));
-        actions.stunServers()
-                .forEach(to ->
-                        send(
-                                IpsecResource.Connection.NAT_PORT,
-                                new UdpEndpoint(to, STUN_PORT),
-                                new Binding(null)));
-    }
-
-    void receive(UdpEndpoint from, Binding binding) {
-        var seen = binding.seen();
-        if (seen != null) {
-            listener.accept(new StunResult(from.address(), seen.address(), seen.port()));
-        } else if (stunClients.contains(from.address())) {
-            send(STUN_PORT, from, new Binding(from));
-        }
-    }
-
-    private void send(int port, UdpEndpoint to, Object payload) {
-        node.world().underlay().send(node.number(), port, to, PACKET_BYTES, payload);
-    }
+  private void send(int port, UdpEndpoint to, Object payload) {
+    node.world().underlay().send(node.number(), port, to, PACKET_BYTES, payload);
+  }
 }

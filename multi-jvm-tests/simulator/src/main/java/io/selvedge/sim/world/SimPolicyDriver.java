@@ -12,78 +12,76 @@ import java.util.function.Consumer;
 
 /** Runs the production policy controller on a simulated node, in place of the policy actor. */
 final class SimPolicyDriver {
-    /** The time that the container runtime needs to report the running pods. */
-    private static final long RUNTIME_MILLIS = 100;
+  /** The time that the container runtime needs to report the running pods. */
+  private static final long RUNTIME_MILLIS = 100;
 
-    private final SimNode node;
-    private final DriverOperationCounter ledger = new DriverOperationCounter();
-    private final PolicyController controller;
-    private boolean watchesPods;
-    private long latestGeneration;
+  private final SimNode node;
+  private final DriverOperationCounter ledger = new DriverOperationCounter();
+  private final PolicyController controller;
+  private boolean watchesPods;
+  private long latestGeneration;
 
-    SimPolicyDriver(SimNode node, Consumer<NodeInput> core) {
-        this.node = node;
-        this.controller =
-                new PolicyController(
-                        new PolicyController.Dependencies(
-                                node.policyHost().table(),
-                                node.policyHost(),
-                                ledger,
-                                new StatusRegistry(),
-                                input -> node.later(0, () -> core.accept(input)),
-                                node.clock(),
-                                this::nanos));
+  SimPolicyDriver(SimNode node, Consumer<NodeInput> core) {
+    this.node = node;
+    this.controller =
+        new PolicyController(
+            new PolicyController.Dependencies(
+                node.policyHost().table(),
+                node.policyHost(),
+                ledger,
+                new StatusRegistry(),
+                input -> node.later(0, () -> core.accept(input)),
+                node.clock(),
+                this::nanos));
+  }
+
+  long operations() {
+    return ledger.entries().values().stream().mapToLong(DriverOperationCounter.Entry::count).sum();
+  }
+
+  /** Passes an update to the controller. Scenarios without policies skip it, to stay fast. */
+  void onUpdate(NodeEffect.UpdatePolicies update) {
+    if (node.world().policies().isUsed()) {
+      controller.update(update, nanos());
+      scheduleReconcile(0);
     }
+  }
 
-    long operations() {
-        return ledger.entries().values().stream()
-                .mapToLong(DriverOperationCounter.Entry::count)
-                .sum();
+  void sandboxesChanged() {
+    controller.portsChanged();
+    scheduleReconcile(0);
+    if (watchesPods) {
+      node.later(RUNTIME_MILLIS, this::readPods);
     }
+  }
 
-    /** Passes an update to the controller. Scenarios without policies skip it, to stay fast. */
-    void onUpdate(NodeEffect.UpdatePolicies update) {
-        if (node.world().policies().isUsed()) {
-            controller.update(update, nanos());
-            scheduleReconcile(0);
-        }
-    }
+  private void readPods() {
+    controller.updatePods(node.policyHost().runningPods());
+    scheduleReconcile(0);
+  }
 
-    void sandboxesChanged() {
-        controller.portsChanged();
-        scheduleReconcile(0);
-        if (watchesPods) {
-            node.later(RUNTIME_MILLIS, this::readPods);
-        }
-    }
+  private long nanos() {
+    return TimeUnit.MILLISECONDS.toNanos(node.clock().monotonicMillis());
+  }
 
-    private void readPods() {
-        controller.updatePods(node.policyHost().runningPods());
-        scheduleReconcile(0);
-    }
+  private void scheduleReconcile(long millis) {
+    long generation = ++latestGeneration;
+    node.later(
+        millis,
+        () -> {
+          if (generation == latestGeneration) {
+            reconcile();
+          }
+        });
+  }
 
-    private long nanos() {
-        return TimeUnit.MILLISECONDS.toNanos(node.clock().monotonicMillis());
+  private void reconcile() {
+    node.crashPoint().step();
+    node.policyHost().markChanged();
+    scheduleReconcile(controller.reconcile());
+    if (controller.needsPods() && !watchesPods) {
+      node.later(RUNTIME_MILLIS, this::readPods);
     }
-
-    private void scheduleReconcile(long millis) {
-        long generation = ++latestGeneration;
-        node.later(
-                millis,
-                () -> {
-                    if (generation == latestGeneration) {
-                        reconcile();
-                    }
-                });
-    }
-
-    private void reconcile() {
-        node.crashPoint().step();
-        node.policyHost().markChanged();
-        scheduleReconcile(controller.reconcile());
-        if (controller.needsPods() && !watchesPods) {
-            node.later(RUNTIME_MILLIS, this::readPods);
-        }
-        watchesPods = controller.needsPods();
-    }
+    watchesPods = controller.needsPods();
+  }
 }

@@ -25,214 +25,207 @@ import org.jspecify.annotations.Nullable;
  * neighbors until the node core provides them again.
  */
 final class SimReplicaDriver {
-    private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
-    private static final long RESTART_MILLIS = 500;
+  private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
+  private static final long RESTART_MILLIS = 500;
 
-    private final SimNode node;
-    private final SimulatedFabric world;
-    private final List<SignedRecord> enrollment;
-    private final Consumer<NodeInput> core;
+  private final SimNode node;
+  private final SimulatedFabric world;
+  private final List<SignedRecord> enrollment;
+  private final Consumer<NodeInput> core;
 
-    /** The inputs that arrived while the replica was restarting. */
-    private final Deque<ReplicaInput> waiting = new ArrayDeque<>();
+  /** The inputs that arrived while the replica was restarting. */
+  private final Deque<ReplicaInput> waiting = new ArrayDeque<>();
 
-    private @Nullable RecordReplica replica;
-    private @Nullable IpAddress boundAddress;
-    private @Nullable IpAddress controlAddress;
-    private long incarnation;
+  private @Nullable RecordReplica replica;
+  private @Nullable IpAddress boundAddress;
+  private @Nullable IpAddress controlAddress;
+  private long incarnation;
 
-    SimReplicaDriver(SimNode node, List<SignedRecord> enrollment, Consumer<NodeInput> core) {
-        this.node = node;
-        this.world = node.world();
-        this.enrollment = enrollment;
-        this.core = core;
+  SimReplicaDriver(SimNode node, List<SignedRecord> enrollment, Consumer<NodeInput> core) {
+    this.node = node;
+    this.world = node.world();
+    this.enrollment = enrollment;
+    this.core = core;
+  }
+
+  /** Returns the record replica, or null while it is restarting. */
+  @Nullable RecordReplica replica() {
+    return replica;
+  }
+
+  /**
+   * Returns the local address from which gossip datagrams are sent, or null if no socket is bound.
+   */
+  @Nullable IpAddress boundAddress() {
+    return boundAddress;
+  }
+
+  void open() {
+    long ownIncarnation = ++incarnation;
+    core.accept(new NodeInput.ComponentStarted());
+    try {
+      var stored = node.store().open(node.random(), world.verifier()::verify);
+      replica =
+          new RecordReplica(
+              new RecordReplica.Identity(node.subject(), node.signer(), node.cluster().root()),
+              stored,
+              node.store().reserved(),
+              world.verifier(),
+              GossipSettings.DEFAULT);
+      replica.restorePolicySnapshot(node.store().openPolicySnapshot(world.verifier()::verify));
+    } catch (IOException unreadable) {
+      restart();
+      return;
     }
-
-    /** Returns the record replica, or null while it is restarting. */
-    @Nullable RecordReplica replica() {
-        return replica;
+    world.observer().onStoreOpened(node);
+    perform(replica.start(enrollment, node.clock().monotonic(), node.random()));
+    while (incarnation == ownIncarnation && !waiting.isEmpty()) {
+      process(waiting.remove());
     }
+    tick(ownIncarnation);
+  }
 
-    /**
-     * Returns the local address from which gossip datagrams are sent, or null if no socket is
-     * bound.
-     */
-    @Nullable IpAddress boundAddress() {
-        return boundAddress;
+  private void restart() {
+    replica = null;
+    boundAddress = null;
+    controlAddress = null;
+    incarnation++;
+    node.later(RESTART_MILLIS, this::open);
+  }
+
+  private void tick(long ownIncarnation) {
+    if (incarnation == ownIncarnation) {
+      process(new ReplicaInput.UnderlayChanged(List.of(world.underlay().addressOf(node.number()))));
+      process(new ReplicaInput.Tick());
+      node.later(TICK_MILLIS, () -> tick(ownIncarnation));
     }
+  }
 
-    void open() {
-        long ownIncarnation = ++incarnation;
-        core.accept(new NodeInput.ComponentStarted());
-        try {
-            var stored = node.store().open(node.random(), world.verifier()::verify);
-            replica =
-                    new RecordReplica(
-                            new RecordReplica.Identity(
-                                    node.subject(), node.signer(), node.cluster().root()),
-                            stored,
-                            node.store().reserved(),
-                            world.verifier(),
-                            GossipSettings.DEFAULT);
-            replica.restorePolicySnapshot(
-                    node.store().openPolicySnapshot(world.verifier()::verify));
-        } catch (IOException unreadable) {
-            restart();
-            return;
+  void bind(IpAddress address) {
+    if (replica != null) {
+      boundAddress = address;
+    }
+  }
+
+  /** Processes an input immediately, or queues it if the replica is restarting. */
+  void input(ReplicaInput input) {
+    if (replica == null) {
+      waiting.add(input);
+    } else {
+      process(input);
+    }
+  }
+
+  /** Processes a gossip datagram that has arrived for the node's address. */
+  void receive(int from, IpAddress source, Bytes datagram) {
+    var running = replica;
+    if (running != null && boundAddress != null) {
+      ReplicaInput input =
+          controlAddress != null && ClusterSetAdmission.CONTROL_RANGE.contains(source)
+              ? new ReplicaInput.RemoteClusterDatagram(source, datagram)
+              : new ReplicaInput.Datagram(source, datagram);
+      var effects = running.on(input, node.clock().monotonic(), node.random());
+      world.observer().onReceived(node, from, effects);
+      perform(effects);
+    }
+  }
+
+  void onLanAnnouncement(Bytes announcement) {
+    process(new ReplicaInput.AnnouncementReceived(announcement));
+  }
+
+  private void process(ReplicaInput input) {
+    var running = replica;
+    if (running != null) {
+      perform(running.on(input, node.clock().monotonic(), node.random()));
+    }
+  }
+
+  private void perform(List<ReplicaEffect> effects) {
+    try {
+      for (var effect : world.code().order(effects)) {
+        node.crashPoint().step();
+        if (world.code().executes(effect)) {
+          perform(effect);
         }
-        world.observer().onStoreOpened(node);
-        perform(replica.start(enrollment, node.clock().monotonic(), node.random()));
-        while (incarnation == ownIncarnation && !waiting.isEmpty()) {
-            process(waiting.remove());
-        }
-        tick(ownIncarnation);
+      }
+      if (replica != null) {
+        replica.evictBodies();
+      }
+    } catch (IOException failed) {
+      world.trace(node.number(), () -> "disk operation failed: " + failed.getMessage());
+      restart();
     }
+  }
 
-    private void restart() {
-        replica = null;
-        boundAddress = null;
-        controlAddress = null;
-        incarnation++;
-        node.later(RESTART_MILLIS, this::open);
+  private void perform(ReplicaEffect effect) throws IOException {
+    var store = node.store();
+    switch (effect) {
+      case ReplicaEffect.ReserveVersions(var upTo) -> store.reserve(upTo);
+      case ReplicaEffect.Store(var records) -> {
+        records.forEach(this::registerIfOwn);
+        store.append(records);
+        world.trace(node.number(), () -> "stored " + records);
+        world.observer().onStored(node, records);
+      }
+      case ReplicaEffect.Delete(var records) -> {
+        world.observer().beforeDelete(node, records);
+        store.drop(records);
+      }
+      case ReplicaEffect.Send(var to, var datagram) -> send(boundAddress, to, datagram);
+      case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
+          send(controlAddress, to, datagram);
+      case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
+      case ReplicaEffect.AnnounceOnLan(var bytes) -> world.announce(node.number(), bytes);
+      case ReplicaEffect.ViewUpdated(var view) -> {
+        world.observer().onViewUpdated(node, view);
+        core.accept(new NodeInput.ViewUpdated(view));
+      }
+      case ReplicaEffect.SavePolicySnapshot(var added, var removed) ->
+          store.savePolicySnapshot(added, removed);
+      case ReplicaEffect.PoliciesUpdated(var policies) ->
+          core.accept(new NodeInput.PoliciesUpdated(policies));
+      case ReplicaEffect.ServicesUpdated(var services) ->
+          core.accept(new NodeInput.ServicesUpdated(services));
+      case ReplicaEffect.ExportsUpdated(var exports) -> {
+        world.observer().onExportsUpdated(node, exports);
+        core.accept(new NodeInput.ExportsUpdated(exports));
+      }
+      case ReplicaEffect.PeerFellBackToRelay(var peer) ->
+          core.accept(new NodeInput.PeerFellBackToRelay(peer));
+      case ReplicaEffect.Rejected(var from, var cause, var detail) ->
+          world.trace(
+              node.number(), () -> "rejected input from " + from + ", " + cause + ": " + detail);
+      case ReplicaEffect.DuplicateIdentity(var seen) ->
+          failIfHonest("wrongly reported a duplicate of its identity at version " + seen);
     }
+  }
 
-    private void tick(long ownIncarnation) {
-        if (incarnation == ownIncarnation) {
-            process(
-                    new ReplicaInput.UnderlayChanged(
-                            List.of(world.underlay().addressOf(node.number()))));
-            process(new ReplicaInput.Tick());
-            node.later(TICK_MILLIS, () -> tick(ownIncarnation));
-        }
+  /**
+   * Registers a record with the simulator's signature checks if this node signed it. Registration
+   * happens when the record is written to disk, because a record that a crash discards earlier was
+   * never sent and cannot cause a conflict.
+   */
+  private void registerIfOwn(SignedRecord record) {
+    if (record.header().writer().equals(node.signer().key())) {
+      world.signatures().register(record);
     }
+  }
 
-    void bind(IpAddress address) {
-        if (replica != null) {
-            boundAddress = address;
-        }
+  private void failIfHonest(String message) {
+    if (world.signatures().isHonest(node.signer().key())) {
+      throw new InvariantViolation("no false alarm", "node " + node.number() + " " + message);
     }
+  }
 
-    /** Processes an input immediately, or queues it if the replica is restarting. */
-    void input(ReplicaInput input) {
-        if (replica == null) {
-            waiting.add(input);
-        } else {
-            process(input);
-        }
+  private void send(@Nullable IpAddress own, IpAddress to, Bytes datagram) {
+    if (own != null) {
+      if (!ClusterSetAdmission.CONTROL_RANGE.contains(to)) {
+        world.observer().beforeSend(node, datagram);
+      }
+      var packet =
+          new OverlayPacket(own, to, OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram);
+      world.forward(node.number(), packet);
     }
-
-    /** Processes a gossip datagram that has arrived for the node's address. */
-    void receive(int from, IpAddress source, Bytes datagram) {
-        var running = replica;
-        if (running != null && boundAddress != null) {
-            ReplicaInput input =
-                    controlAddress != null && ClusterSetAdmission.CONTROL_RANGE.contains(source)
-                            ? new ReplicaInput.RemoteClusterDatagram(source, datagram)
-                            : new ReplicaInput.Datagram(source, datagram);
-            var effects = running.on(input, node.clock().monotonic(), node.random());
-            world.observer().onReceived(node, from, effects);
-            perform(effects);
-        }
-    }
-
-    void onLanAnnouncement(Bytes announcement) {
-        process(new ReplicaInput.AnnouncementReceived(announcement));
-    }
-
-    private void process(ReplicaInput input) {
-        var running = replica;
-        if (running != null) {
-            perform(running.on(input, node.clock().monotonic(), node.random()));
-        }
-    }
-
-    private void perform(List<ReplicaEffect> effects) {
-        try {
-            for (var effect : world.code().order(effects)) {
-                node.crashPoint().step();
-                if (world.code().executes(effect)) {
-                    perform(effect);
-                }
-            }
-            if (replica != null) {
-                replica.evictBodies();
-            }
-        } catch (IOException failed) {
-            world.trace(node.number(), () -> "disk operation failed: " + failed.getMessage());
-            restart();
-        }
-    }
-
-    private void perform(ReplicaEffect effect) throws IOException {
-        var store = node.store();
-        switch (effect) {
-            case ReplicaEffect.ReserveVersions(var upTo) -> store.reserve(upTo);
-            case ReplicaEffect.Store(var records) -> {
-                records.forEach(this::registerIfOwn);
-                store.append(records);
-                world.trace(node.number(), () -> "stored " + records);
-                world.observer().onStored(node, records);
-            }
-            case ReplicaEffect.Delete(var records) -> {
-                world.observer().beforeDelete(node, records);
-                store.drop(records);
-            }
-            case ReplicaEffect.Send(var to, var datagram) -> send(boundAddress, to, datagram);
-            case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
-                    send(controlAddress, to, datagram);
-            case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
-            case ReplicaEffect.AnnounceOnLan(var bytes) -> world.announce(node.number(), bytes);
-            case ReplicaEffect.ViewUpdated(var view) -> {
-                world.observer().onViewUpdated(node, view);
-                core.accept(new NodeInput.ViewUpdated(view));
-            }
-            case ReplicaEffect.SavePolicySnapshot(var added, var removed) ->
-                    store.savePolicySnapshot(added, removed);
-            case ReplicaEffect.PoliciesUpdated(var policies) ->
-                    core.accept(new NodeInput.PoliciesUpdated(policies));
-            case ReplicaEffect.ServicesUpdated(var services) ->
-                    core.accept(new NodeInput.ServicesUpdated(services));
-            case ReplicaEffect.ExportsUpdated(var exports) -> {
-                world.observer().onExportsUpdated(node, exports);
-                core.accept(new NodeInput.ExportsUpdated(exports));
-            }
-            case ReplicaEffect.PeerFellBackToRelay(var peer) ->
-                    core.accept(new NodeInput.PeerFellBackToRelay(peer));
-            case ReplicaEffect.Rejected(var from, var cause, var detail) ->
-                    world.trace(
-                            node.number(),
-                            () -> "rejected input from " + from + ", " + cause + ": " + detail);
-            case ReplicaEffect.DuplicateIdentity(var seen) ->
-                    failIfHonest("wrongly reported a duplicate of its identity at version " + seen);
-        }
-    }
-
-    /**
-     * Registers a record with the simulator's signature checks if this node signed it. Registration
-     * happens when the record is written to disk, because a record that a crash discards earlier
-     * was never sent and cannot cause a conflict.
-     */
-    private void registerIfOwn(SignedRecord record) {
-        if (record.header().writer().equals(node.signer().key())) {
-            world.signatures().register(record);
-        }
-    }
-
-    private void failIfHonest(String message) {
-        if (world.signatures().isHonest(node.signer().key())) {
-            throw new InvariantViolation("no false alarm", "node " + node.number() + " " + message);
-        }
-    }
-
-    private void send(@Nullable IpAddress own, IpAddress to, Bytes datagram) {
-        if (own != null) {
-            if (!ClusterSetAdmission.CONTROL_RANGE.contains(to)) {
-                world.observer().beforeSend(node, datagram);
-            }
-            var packet =
-                    new OverlayPacket(
-                            own, to, OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram);
-            world.forward(node.number(), packet);
-        }
-    }
+  }
 }

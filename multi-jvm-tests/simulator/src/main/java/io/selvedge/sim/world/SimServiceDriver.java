@@ -23,113 +23,105 @@ import org.jspecify.annotations.Nullable;
  * of the service and health actors.
  */
 final class SimServiceDriver {
-    private static final long PROBE_MILLIS = 1_000;
+  private static final long PROBE_MILLIS = 1_000;
 
-    private final SimNode node;
-    private final Consumer<NodeInput> core;
-    private final DriverOperationCounter ledger = new DriverOperationCounter();
-    private final ServiceController controller;
-    private final HealthProbeHistory probeHistory = new HealthProbeHistory();
-    private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
-    private NodeEffect.@Nullable UpdateServices lastUpdate;
-    private @Nullable ServiceDnsSnapshot facts;
-    private long latestGeneration;
+  private final SimNode node;
+  private final Consumer<NodeInput> core;
+  private final DriverOperationCounter ledger = new DriverOperationCounter();
+  private final ServiceController controller;
+  private final HealthProbeHistory probeHistory = new HealthProbeHistory();
+  private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
+  private NodeEffect.@Nullable UpdateServices lastUpdate;
+  private @Nullable ServiceDnsSnapshot facts;
+  private long latestGeneration;
 
-    SimServiceDriver(SimNode node, Consumer<NodeInput> core) {
-        this.node = node;
-        this.core = core;
-        this.controller =
-                new ServiceController(
-                        new ServiceController.Dependencies(
-                                true,
-                                node.host().services(),
-                                ledger,
-                                new StatusRegistry(),
-                                core,
-                                now -> facts = now,
-                                node.clock(),
-                                node.clock()::monotonicMillis));
+  SimServiceDriver(SimNode node, Consumer<NodeInput> core) {
+    this.node = node;
+    this.core = core;
+    this.controller =
+        new ServiceController(
+            new ServiceController.Dependencies(
+                true,
+                node.host().services(),
+                ledger,
+                new StatusRegistry(),
+                core,
+                now -> facts = now,
+                node.clock(),
+                node.clock()::monotonicMillis));
+  }
+
+  @Nullable ServiceDnsSnapshot dnsSnapshot() {
+    return facts;
+  }
+
+  long operations() {
+    return ledger.entries().values().stream().mapToLong(DriverOperationCounter.Entry::count).sum();
+  }
+
+  /**
+   * Passes a service update to the controller. Nothing runs until the first service exists, so that
+   * scenarios without services stay fast.
+   */
+  void onUpdate(NodeEffect.UpdateServices update) {
+    if (lastUpdate == null && update.services().isEmpty() && update.exports().isEmpty()) {
+      return;
     }
-
-    @Nullable ServiceDnsSnapshot dnsSnapshot() {
-        return facts;
+    if (lastUpdate == null) {
+      node.later(0, this::probe);
+      node.podsChanged();
     }
+    lastUpdate = update;
+    controller.update(update);
+    scheduleReconcile(1);
+  }
 
-    long operations() {
-        return ledger.entries().values().stream()
-                .mapToLong(DriverOperationCounter.Entry::count)
-                .sum();
+  void podsChanged() {
+    if (lastUpdate != null) {
+      controller.updatePods(node.world().workloads().podsOf(node.number()));
+      scheduleReconcile(1);
     }
+  }
 
-    /**
-     * Passes a service update to the controller. Nothing runs until the first service exists, so
-     * that scenarios without services stay fast.
-     */
-    void onUpdate(NodeEffect.UpdateServices update) {
-        if (lastUpdate == null && update.services().isEmpty() && update.exports().isEmpty()) {
-            return;
-        }
-        if (lastUpdate == null) {
-            node.later(0, this::probe);
-            node.podsChanged();
-        }
-        lastUpdate = update;
-        controller.update(update);
-        scheduleReconcile(1);
-    }
+  private void scheduleReconcile(long millis) {
+    long generation = ++latestGeneration;
+    node.later(
+        millis,
+        () -> {
+          if (generation == latestGeneration) {
+            node.crashPoint().step();
+            scheduleReconcile(controller.reconcile());
+            node.world().observer().onServicesReconciled(node, Objects.requireNonNull(lastUpdate));
+            node.world()
+                .observer()
+                .onDnsUpdated(
+                    node, Objects.requireNonNull(lastUpdate), Objects.requireNonNull(facts));
+          }
+        });
+  }
 
-    void podsChanged() {
-        if (lastUpdate != null) {
-            controller.updatePods(node.world().workloads().podsOf(node.number()));
-            scheduleReconcile(1);
-        }
+  private void probe() {
+    node.later(PROBE_MILLIS, this::probe);
+    var plan = Objects.requireNonNull(lastUpdate).plan();
+    var own = plan.ownAddress();
+    long now = node.clock().monotonicMillis();
+    var peers = new HashMap<Subject, PeerHealthFlapDamper.ProbeResult>();
+    for (var peer : plan.peers().values()) {
+      if (own != null
+          && node.world()
+              .packetTracer()
+              .wouldAnswer(node.number(), own, peer.address(), OverlayPacket.Kind.ECHO)) {
+        probeHistory.answered(peer.address(), 0, now);
+      } else {
+        probeHistory.missed(peer.address(), now);
+      }
+      peers.put(
+          peer.peer(),
+          new PeerHealthFlapDamper.ProbeResult(probeHistory.of(peer.address(), now).health(), 0));
     }
-
-    private void scheduleReconcile(long millis) {
-        long generation = ++latestGeneration;
-        node.later(
-                millis,
-                () -> {
-                    if (generation == latestGeneration) {
-                        node.crashPoint().step();
-                        scheduleReconcile(controller.reconcile());
-                        node.world()
-                                .observer()
-                                .onServicesReconciled(node, Objects.requireNonNull(lastUpdate));
-                        node.world()
-                                .observer()
-                                .onDnsUpdated(
-                                        node,
-                                        Objects.requireNonNull(lastUpdate),
-                                        Objects.requireNonNull(facts));
-                    }
-                });
+    if (!peers.equals(probed)) {
+      probed = peers;
+      core.accept(new NodeInput.PeersProbed(peers));
     }
-
-    private void probe() {
-        node.later(PROBE_MILLIS, this::probe);
-        var plan = Objects.requireNonNull(lastUpdate).plan();
-        var own = plan.ownAddress();
-        long now = node.clock().monotonicMillis();
-        var peers = new HashMap<Subject, PeerHealthFlapDamper.ProbeResult>();
-        for (var peer : plan.peers().values()) {
-            if (own != null
-                    && node.world()
-                            .packetTracer()
-                            .wouldAnswer(
-                                    node.number(), own, peer.address(), OverlayPacket.Kind.ECHO)) {
-                probeHistory.answered(peer.address(), 0, now);
-            } else {
-                probeHistory.missed(peer.address(), now);
-            }
-            peers.put(
-                    peer.peer(),
-                    new PeerHealthFlapDamper.ProbeResult(
-                            probeHistory.of(peer.address(), now).health(), 0));
-        }
-        if (!peers.equals(probed)) {
-            probed = peers;
-            core.accept(new NodeInput.PeersProbed(peers));
-        }
-    }
+  }
 }

@@ -16,16 +16,16 @@ import java.util.List;
  * them.
  */
 record SimTrustRoot(RecordPublicKey root, Signer authority, SignedRecord bundle) {
-    private static final int ROOT_KEY_NUMBER = 10_000;
-    private static final int AUTHORITY_KEY_NUMBER = 10_001;
+  private static final int ROOT_KEY_NUMBER = 10_000;
+  private static final int AUTHORITY_KEY_NUMBER = 10_001;
 
-    static SimTrustRoot create(FakeSigner signatures, int cluster) {
-        var root = signatures.signer(ROOT_KEY_NUMBER + 2 * cluster);
-        var authority = signatures.signer(AUTHORITY_KEY_NUMBER + 2 * cluster);
-        var payload = new TrustBundle(List.of(authority.key()));
-        var subject = new Subject(SimCluster.name(cluster), "trust");
-        var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
-        signatures.register(bundle);
-        return new SimTrustRoot(root.key(), authority, bundle);
-    }
+  static SimTrustRoot create(FakeSigner signatures, int cluster) {
+    var root = signatures.signer(ROOT_KEY_NUMBER + 2 * cluster);
+    var authority = signatures.signer(AUTHORITY_KEY_NUMBER + 2 * cluster);
+    var payload = new TrustBundle(List.of(authority.key()));
+    var subject = new Subject(SimCluster.name(cluster), "trust");
+    var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
+    signatures.register(bundle);
+    return new SimTrustRoot(root.key(), authority, bundle);
+  }
 }

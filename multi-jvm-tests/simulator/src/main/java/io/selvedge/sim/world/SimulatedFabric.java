@@ -31,327 +31,313 @@ import java.util.function.Supplier;
  * each cluster. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
-    static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    true,
-                    false,
-                    List.of());
+  static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
 
-    /** The UDP port for LAN announcements. */
-    private static final int LAN_PORT = 7947;
+  /** The UDP port for LAN announcements. */
+  private static final int LAN_PORT = 7947;
 
-    /**
-     * The maximum number of times that a packet and its duplicates are relayed. Connectors with
-     * inconsistent records could otherwise pass a packet back and forth forever.
-     */
-    private static final int TTL = 8;
+  /**
+   * The maximum number of times that a packet and its duplicates are relayed. Connectors with
+   * inconsistent records could otherwise pass a packet back and forth forever.
+   */
+  private static final int TTL = 8;
 
-    private static final int MAX_TRACKED_PACKETS = 10_000;
+  private static final int MAX_TRACKED_PACKETS = 10_000;
 
-    private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
-    private final Scenario scenario;
-    private final BugInjectionHooks code;
-    private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
-    private final SimUnderlay underlay;
-    private final FakeSigner signatures = new FakeSigner();
-    private final List<SimCluster> clusters = new ArrayList<>();
-    private final List<SimNode> nodes = new ArrayList<>();
+  private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
+  private final Scenario scenario;
+  private final BugInjectionHooks code;
+  private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
+  private final SimUnderlay underlay;
+  private final FakeSigner signatures = new FakeSigner();
+  private final List<SimCluster> clusters = new ArrayList<>();
+  private final List<SimNode> nodes = new ArrayList<>();
 
-    private final PacketTracer packetTracer;
-    private final SimWorkloads workloads = new SimWorkloads(this);
-    private final SimPolicies policies;
-    private final EventTrace trace;
-    private final SplittableRandom random;
-    private LinkFaults links = LinkFaults.NONE;
-    private InvariantObserver observer = InvariantObserver.NONE;
+  private final PacketTracer packetTracer;
+  private final SimWorkloads workloads = new SimWorkloads(this);
+  private final SimPolicies policies;
+  private final EventTrace trace;
+  private final SplittableRandom random;
+  private LinkFaults links = LinkFaults.NONE;
+  private InvariantObserver observer = InvariantObserver.NONE;
 
-    public SimulatedFabric(Scenario scenario, BugInjectionHooks code, EventTrace trace) {
-        this.scenario = scenario;
-        this.code = code;
-        this.trace = trace;
-        this.random = new SplittableRandom(scenario.seed() ^ 0x5DEECE66DL);
-        int size = scenario.members().size();
-        underlay = new SimUnderlay(timeline, scenario.seed(), size);
-        for (int site = 0; site < scenario.sites().size(); site++) {
-            var siteSpec = scenario.sites().get(site);
-            if (siteSpec.hasNat()) {
-                underlay.nat(
-                        site, siteSpec.natTimeoutMillis(), siteSpec.strict(), siteSpec.symmetric());
-            }
-        }
-        for (int node = 0; node < size; node++) {
-            underlay.attach(node, scenario.members().get(node).site());
-        }
-        underlay.receiver(this::arrive);
-        for (int cluster = 0; cluster < scenario.clusterCount(); cluster++) {
-            clusters.add(new SimCluster(this, cluster));
-        }
-        for (int node = 0; node < size; node++) {
-            nodes.add(new SimNode(this, node, signatures.signer(node)));
-        }
-        packetTracer =
-                new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
-        links(scenario.links());
-        policies = new SimPolicies(this);
-        clusters.forEach(SimCluster::start);
-        policies.start();
+  public SimulatedFabric(Scenario scenario, BugInjectionHooks code, EventTrace trace) {
+    this.scenario = scenario;
+    this.code = code;
+    this.trace = trace;
+    this.random = new SplittableRandom(scenario.seed() ^ 0x5DEECE66DL);
+    int size = scenario.members().size();
+    underlay = new SimUnderlay(timeline, scenario.seed(), size);
+    for (int site = 0; site < scenario.sites().size(); site++) {
+      var siteSpec = scenario.sites().get(site);
+      if (siteSpec.hasNat()) {
+        underlay.nat(site, siteSpec.natTimeoutMillis(), siteSpec.strict(), siteSpec.symmetric());
+      }
     }
-
-    /** Sets the observer that checks the invariants of this simulation. */
-    public void observer(InvariantObserver newObserver) {
-        observer = newObserver;
+    for (int node = 0; node < size; node++) {
+      underlay.attach(node, scenario.members().get(node).site());
     }
-
-    InvariantObserver observer() {
-        return observer;
+    underlay.receiver(this::arrive);
+    for (int cluster = 0; cluster < scenario.clusterCount(); cluster++) {
+      clusters.add(new SimCluster(this, cluster));
     }
-
-    public Scenario scenario() {
-        return scenario;
+    for (int node = 0; node < size; node++) {
+      nodes.add(new SimNode(this, node, signatures.signer(node)));
     }
+    packetTracer =
+        new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
+    links(scenario.links());
+    policies = new SimPolicies(this);
+    clusters.forEach(SimCluster::start);
+    policies.start();
+  }
 
-    public VirtualTimeScheduler timeline() {
-        return timeline;
+  /** Sets the observer that checks the invariants of this simulation. */
+  public void observer(InvariantObserver newObserver) {
+    observer = newObserver;
+  }
+
+  InvariantObserver observer() {
+    return observer;
+  }
+
+  public Scenario scenario() {
+    return scenario;
+  }
+
+  public VirtualTimeScheduler timeline() {
+    return timeline;
+  }
+
+  public SimUnderlay underlay() {
+    return underlay;
+  }
+
+  public FakeSigner signatures() {
+    return signatures;
+  }
+
+  /** Returns the clusters, indexed by cluster number. A standalone fabric is one cluster. */
+  public List<SimCluster> clusters() {
+    return clusters;
+  }
+
+  public SimCluster clusterOf(int node) {
+    return clusters.get(scenario.clusterOf(node));
+  }
+
+  BugInjectionHooks code() {
+    return code;
+  }
+
+  SignatureVerifier verifier() {
+    return code.trustsAnySignature() ? (_, _, _) -> true : signatures;
+  }
+
+  /** Returns the authority of cluster 0. */
+  public SimAuthority simAuthority() {
+    return clusters.getFirst().authority();
+  }
+
+  public SimWorkloads workloads() {
+    return workloads;
+  }
+
+  public SimPolicies policies() {
+    return policies;
+  }
+
+  public PacketTracer packetTracer() {
+    return packetTracer;
+  }
+
+  /** Returns the simulated nodes, indexed by node number. */
+  public List<SimNode> nodes() {
+    return nodes;
+  }
+
+  /** Returns the simulated nodes that have not been removed from the desired state. */
+  public List<SimNode> declaredNodes() {
+    return nodes.stream()
+        .filter(node -> node.cluster().authority().isDesired(node.number()))
+        .toList();
+  }
+
+  /**
+   * Returns whether the pods of two nodes are allowed to communicate, which is the case if both
+   * share a Community, or if they are in the same cluster and either node is a connector.
+   */
+  public boolean mayConnect(int a, int b) {
+    if (scenario.clusterOf(a) != scenario.clusterOf(b)) {
+      return clusterOf(a).isJoined()
+          && clusterOf(b).isJoined()
+          && simAuthority().communities().stream()
+              .anyMatch(each -> includes(each, a) && includes(each, b));
     }
+    return scenario.isConnector(a)
+        || scenario.isConnector(b)
+        || simAuthority().shareCommunity(a, b);
+  }
 
-    public SimUnderlay underlay() {
-        return underlay;
+  private boolean includes(Set<Integer> community, int node) {
+    var member = nodes.get(node).memberName();
+    return community.stream()
+        .anyMatch(each ->
+            scenario.clusterOf(each) == scenario.clusterOf(node)
+                && nodes.get(each).memberName().equals(member));
+  }
+
+  public void links(LinkFaults newLinks) {
+    links = newLinks;
+    underlay.faults(newLinks);
+  }
+
+  double loss() {
+    return links.loss();
+  }
+
+  long roundTripMillis() {
+    return 2L * links.delayMillis() + 2;
+  }
+
+  /** Adds a line to the event trace. The text is computed only if tracing is enabled. */
+  public void trace(int node, Supplier<String> text) {
+    trace.add(timeline.now(), node, text);
+  }
+
+  /**
+   * Runs the next event if it is due at or before {@code limit}, and notifies the observer. Returns
+   * false if no event was due.
+   */
+  public boolean step(long limit) {
+    boolean ran = timeline.step(limit);
+    if (ran) {
+      observer.afterEvent();
     }
+    return ran;
+  }
 
-    public FakeSigner signatures() {
-        return signatures;
+  /** Routes and sends a packet that a node has created or is relaying. */
+  void forward(int node, OverlayPacket packet) {
+    forward(node, packet, false);
+  }
+
+  private void forward(int node, OverlayPacket packet, boolean decrypted) {
+    var host = nodes.get(node).host();
+    if (!host.isOn()) {
+      return;
     }
-
-    /** Returns the clusters, indexed by cluster number. A standalone fabric is one cluster. */
-    public List<SimCluster> clusters() {
-        return clusters;
+    switch (packetTracer.egress(host, packet, decrypted)) {
+      case PacketTracer.Forwarded forwarded -> forward(node, forwarded.encapsulate(packet));
+      case PacketTracer.Tunneled(var daemon, var sa) -> daemon.send(sa, packet);
+      case PacketTracer.Blocked(var reason) ->
+          trace(node, () -> "dropped a packet to " + packet.destination() + ": " + reason);
+      case PacketTracer.Unencrypted _ ->
+          throw new InvariantViolation(
+              "fail closed",
+              "node %d sent a packet to %s unencrypted".formatted(node, packet.destination()));
     }
+  }
 
-    public SimCluster clusterOf(int node) {
-        return clusters.get(scenario.clusterOf(node));
+  /**
+   * Makes the authority process the changed desired state, if the node that hosts the authority is
+   * running.
+   */
+  void intentChanged() {
+    clusters.forEach(SimCluster::intentChanged);
+  }
+
+  void announce(int node, Bytes announcement) {
+    underlay.multicast(node, LAN_PORT, announcement.size() + 28, announcement);
+  }
+
+  private void arrive(int number, int port, UdpEndpoint from, Object payload, boolean corrupt) {
+    var node = nodes.get(number);
+    if (!node.host().isOn()) {
+      return;
     }
-
-    BugInjectionHooks code() {
-        return code;
-    }
-
-    SignatureVerifier verifier() {
-        return code.trustsAnySignature() ? (_, _, _) -> true : signatures;
-    }
-
-    /** Returns the authority of cluster 0. */
-    public SimAuthority simAuthority() {
-        return clusters.getFirst().authority();
-    }
-
-    public SimWorkloads workloads() {
-        return workloads;
-    }
-
-    public SimPolicies policies() {
-        return policies;
-    }
-
-    public PacketTracer packetTracer() {
-        return packetTracer;
-    }
-
-    /** Returns the simulated nodes, indexed by node number. */
-    public List<SimNode> nodes() {
-        return nodes;
-    }
-
-    /** Returns the simulated nodes that have not been removed from the desired state. */
-    public List<SimNode> declaredNodes() {
-        return nodes.stream()
-                .filter(node -> node.cluster().authority().isDesired(node.number()))
-                .toList();
-    }
-
-    /**
-     * Returns whether the pods of two nodes are allowed to communicate, which is the case if both
-     * share a Community, or if they are in the same cluster and either node is a connector.
-     */
-    public boolean mayConnect(int a, int b) {
-        if (scenario.clusterOf(a) != scenario.clusterOf(b)) {
-            return clusterOf(a).isJoined()
-                    && clusterOf(b).isJoined()
-                    && simAuthority().communities().stream()
-                            .anyMatch(each -> includes(each, a) && includes(each, b));
-        }
-        return scenario.isConnector(a)
-                || scenario.isConnector(b)
-                || simAuthority().shareCommunity(a, b);
-    }
-
-    private boolean includes(Set<Integer> community, int node) {
-        var member = nodes.get(node).memberName();
-        return community.stream()
-                .anyMatch(each ->
-                        scenario.clusterOf(each) == scenario.clusterOf(node)
-                                && nodes.get(each).memberName().equals(member));
-    }
-
-    public void links(LinkFaults newLinks) {
-        links = newLinks;
-        underlay.faults(newLinks);
-    }
-
-    double loss() {
-        return links.loss();
-    }
-
-    long roundTripMillis() {
-        return 2L * links.delayMillis() + 2;
-    }
-
-    /** Adds a line to the event trace. The text is computed only if tracing is enabled. */
-    public void trace(int node, Supplier<String> text) {
-        trace.add(timeline.now(), node, text);
-    }
-
-    /**
-     * Runs the next event if it is due at or before {@code limit}, and notifies the observer.
-     * Returns false if no event was due.
-     */
-    public boolean step(long limit) {
-        boolean ran = timeline.step(limit);
-        if (ran) {
-            observer.afterEvent();
-        }
-        return ran;
-    }
-
-    /** Routes and sends a packet that a node has created or is relaying. */
-    void forward(int node, OverlayPacket packet) {
-        forward(node, packet, false);
-    }
-
-    private void forward(int node, OverlayPacket packet, boolean decrypted) {
-        var host = nodes.get(node).host();
-        if (!host.isOn()) {
-            return;
-        }
-        switch (packetTracer.egress(host, packet, decrypted)) {
-            case PacketTracer.Forwarded forwarded -> forward(node, forwarded.encapsulate(packet));
-            case PacketTracer.Tunneled(var daemon, var sa) -> daemon.send(sa, packet);
-            case PacketTracer.Blocked(var reason) ->
-                    trace(
-                            node,
-                            () -> "dropped a packet to " + packet.destination() + ": " + reason);
-            case PacketTracer.Unencrypted _ ->
-                    throw new InvariantViolation(
-                            "fail closed",
-                            "node %d sent a packet to %s unencrypted"
-                                    .formatted(node, packet.destination()));
-        }
-    }
-
-    /**
-     * Makes the authority process the changed desired state, if the node that hosts the authority
-     * is running.
-     */
-    void intentChanged() {
-        clusters.forEach(SimCluster::intentChanged);
-    }
-
-    void announce(int node, Bytes announcement) {
-        underlay.multicast(node, LAN_PORT, announcement.size() + 28, announcement);
-    }
-
-    private void arrive(int number, int port, UdpEndpoint from, Object payload, boolean corrupt) {
-        var node = nodes.get(number);
-        if (!node.host().isOn()) {
-            return;
-        }
-        switch (payload) {
-            case Bytes announcement when port == LAN_PORT ->
-                    node.onLanAnnouncement(corrupt ? flipRandomBit(announcement) : announcement);
-            case SimNatTraversal.Binding binding -> node.receive(from, binding);
-            case IkePacket.Esp esp -> receive(node, port, from, esp, corrupt);
-            case IkePacket.Probe(var isReply) when isReply ->
-                    node.onIkeProbeReply(new IkeEndpoint(from.address(), from.port()));
-            case IkePacket packet -> {
-                var daemon = node.host().daemon(port);
-                if (daemon != null && !corrupt) {
-                    daemon.receive(from, packet);
-                }
-            }
-            default -> {}
-        }
-    }
-
-    /**
-     * Decrypts an incoming ESP packet and delivers or relays its content. If {@code corrupt} is
-     * true, one bit of a delivered gossip datagram is flipped after decryption, which simulates a
-     * memory error on the host.
-     */
-    private void receive(
-            SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {
+    switch (payload) {
+      case Bytes announcement when port == LAN_PORT ->
+          node.onLanAnnouncement(corrupt ? flipRandomBit(announcement) : announcement);
+      case SimNatTraversal.Binding binding -> node.receive(from, binding);
+      case IkePacket.Esp esp -> receive(node, port, from, esp, corrupt);
+      case IkePacket.Probe(var isReply) when isReply ->
+          node.onIkeProbeReply(new IkeEndpoint(from.address(), from.port()));
+      case IkePacket packet -> {
         var daemon = node.host().daemon(port);
-        var packet = daemon == null ? null : daemon.receive(from, esp);
-        if (packet != null) {
-            deliver(node, packet, true, corrupt);
+        if (daemon != null && !corrupt) {
+          daemon.receive(from, packet);
         }
+      }
+      default -> {}
     }
+  }
 
-    private void deliver(SimNode node, OverlayPacket packet, boolean decrypted, boolean corrupt) {
-        var tables = node.host().tables();
-        if (!tables.isLocal(packet.destination())) {
-            if (relayed.size() > MAX_TRACKED_PACKETS) {
-                relayed.clear();
-            }
-            if (relayed.merge(packet, 1, Integer::sum) <= TTL) {
-                forward(node.number(), packet, decrypted);
-            }
-        } else if (packet.content() instanceof OverlayPacket inner) {
-            deliver(node, inner, false, corrupt);
-        } else if (packet.content() instanceof IkePacket message) {
-            var daemon = node.host().endToEnd();
-            if (daemon != null && !corrupt) {
-                daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
-            }
-        } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
-            int sender = packetTracer.ownerOf(node.number(), packet.source());
-            trace.message(sender, node.number(), () -> describe(datagram));
-            node.receive(sender, packet.source(), corrupt ? flipRandomBit(datagram) : datagram);
-        }
+  /**
+   * Decrypts an incoming ESP packet and delivers or relays its content. If {@code corrupt} is true,
+   * one bit of a delivered gossip datagram is flipped after decryption, which simulates a memory
+   * error on the host.
+   */
+  private void receive(
+      SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {
+    var daemon = node.host().daemon(port);
+    var packet = daemon == null ? null : daemon.receive(from, esp);
+    if (packet != null) {
+      deliver(node, packet, true, corrupt);
     }
+  }
 
-    /** Returns a readable description of a gossip datagram for the event trace. */
-    private static String describe(Bytes datagram) {
-        try {
-            var message = SignedDatagram.parse(datagram).message((_, _, _) -> true);
-            return message instanceof GossipMessage.Push(var records)
-                    ? "Push " + names(records)
-                    : Objects.requireNonNull(message).getClass().getSimpleName();
-        } catch (MalformedRecordException unreadable) {
-            return "unreadable";
-        }
+  private void deliver(SimNode node, OverlayPacket packet, boolean decrypted, boolean corrupt) {
+    var tables = node.host().tables();
+    if (!tables.isLocal(packet.destination())) {
+      if (relayed.size() > MAX_TRACKED_PACKETS) {
+        relayed.clear();
+      }
+      if (relayed.merge(packet, 1, Integer::sum) <= TTL) {
+        forward(node.number(), packet, decrypted);
+      }
+    } else if (packet.content() instanceof OverlayPacket inner) {
+      deliver(node, inner, false, corrupt);
+    } else if (packet.content() instanceof IkePacket message) {
+      var daemon = node.host().endToEnd();
+      if (daemon != null && !corrupt) {
+        daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
+      }
+    } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
+      int sender = packetTracer.ownerOf(node.number(), packet.source());
+      trace.message(sender, node.number(), () -> describe(datagram));
+      node.receive(sender, packet.source(), corrupt ? flipRandomBit(datagram) : datagram);
     }
+  }
 
-    private static String names(List<Bytes> records) throws MalformedRecordException {
-        var names = new ArrayList<String>();
-        for (var bytes : records) {
-            var header = SignedRecord.parse(bytes).header();
-            names.add(header.type() + " " + header.subject() + "@" + header.version());
-        }
-        return String.join(", ", names);
+  /** Returns a readable description of a gossip datagram for the event trace. */
+  private static String describe(Bytes datagram) {
+    try {
+      var message = SignedDatagram.parse(datagram).message((_, _, _) -> true);
+      return message instanceof GossipMessage.Push(var records)
+          ? "Push " + names(records)
+          : Objects.requireNonNull(message).getClass().getSimpleName();
+    } catch (MalformedRecordException unreadable) {
+      return "unreadable";
     }
+  }
 
-    private Bytes flipRandomBit(Bytes bytes) {
-        var array = bytes.toArray();
-        if (array.length > 0) {
-            array[random.nextInt(array.length)] ^= (byte) (1 << random.nextInt(8));
-        }
-        return Bytes.of(array);
+  private static String names(List<Bytes> records) throws MalformedRecordException {
+    var names = new ArrayList<String>();
+    for (var bytes : records) {
+      var header = SignedRecord.parse(bytes).header();
+      names.add(header.type() + " " + header.subject() + "@" + header.version());
     }
+    return String.join(", ", names);
+  }
+
+  private Bytes flipRandomBit(Bytes bytes) {
+    var array = bytes.toArray();
+    if (array.length > 0) {
+      array[random.nextInt(array.length)] ^= (byte) (1 << random.nextInt(8));
+    }
+    return Bytes.of(array);
+  }
 }

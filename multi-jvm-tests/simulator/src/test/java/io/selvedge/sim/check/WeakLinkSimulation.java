@@ -24,43 +24,38 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Simulates a site with two edges whose link suddenly becomes slow, and a public edge. */
 @Tag("simulator")
 class WeakLinkSimulation {
-    private static final long SHAPED_AT = 30_000;
+  private static final long SHAPED_AT = 30_000;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"4g", "satellite", "delay=700ms loss=2%"})
-    void keepsDirectPaths(String profile) {
-        var scenario =
-                new Scenario(
-                        1,
-                        List.of(
-                                new SiteSpec(0, false),
-                                new SiteSpec(60_000, true),
-                                new SiteSpec(0, false)),
-                        List.of(
-                                new ScenarioNode(0, true, 0),
-                                new ScenarioNode(1, false, 0),
-                                new ScenarioNode(1, false, 0),
-                                new ScenarioNode(2, true, 0)),
-                        List.of(new TreeSet<>(List.of(1, 2, 3))),
-                        LinkFaults.NONE,
-                        List.of(
-                                new ScenarioEvent.SiteShaped(
-                                        SHAPED_AT, 1, LinkProfile.parse(profile))),
-                        0,
-                        0);
-        var world = new SimulatedFabric(scenario, BugInjectionHooks.PRODUCTION, new EventTrace(0));
-        var packets = new PacketInvariants(world);
-        new ScenarioRunner(world).schedule();
+  @ParameterizedTest
+  @ValueSource(strings = {"4g", "satellite", "delay=700ms loss=2%"})
+  void keepsDirectPaths(String profile) {
+    var scenario =
+        new Scenario(
+            1,
+            List.of(new SiteSpec(0, false), new SiteSpec(60_000, true), new SiteSpec(0, false)),
+            List.of(
+                new ScenarioNode(0, true, 0),
+                new ScenarioNode(1, false, 0),
+                new ScenarioNode(1, false, 0),
+                new ScenarioNode(2, true, 0)),
+            List.of(new TreeSet<>(List.of(1, 2, 3))),
+            LinkFaults.NONE,
+            List.of(new ScenarioEvent.SiteShaped(SHAPED_AT, 1, LinkProfile.parse(profile))),
+            0,
+            0);
+    var world = new SimulatedFabric(scenario, BugInjectionHooks.PRODUCTION, new EventTrace(0));
+    var packets = new PacketInvariants(world);
+    new ScenarioRunner(world).schedule();
 
-        for (long now = SHAPED_AT; now < SHAPED_AT + 180_000; now += 200) {
-            while (world.step(now)) {
-                // Each iteration runs one event.
-            }
-            for (int peer : List.of(0, 2, 3)) {
-                assertThat(world.packetTracer().send(1, packets.packet(1, peer)))
-                        .as("packet to node %d at %d ms", peer, now)
-                        .isEqualTo(new PacketVerdict.Delivered(true));
-            }
-        }
+    for (long now = SHAPED_AT; now < SHAPED_AT + 180_000; now += 200) {
+      while (world.step(now)) {
+        // Each iteration runs one event.
+      }
+      for (int peer : List.of(0, 2, 3)) {
+        assertThat(world.packetTracer().send(1, packets.packet(1, peer)))
+            .as("packet to node %d at %d ms", peer, now)
+            .isEqualTo(new PacketVerdict.Delivered(true));
+      }
     }
+  }
 }

@@ -25,73 +25,70 @@ import java.util.stream.Stream;
  * @param seconds the expected duration
  */
 record TestJob(
-        Path module, List<String> selectors, Set<String> tags, Set<String> locks, int seconds) {
-    private static final Set<String> MULTI_NODE_GROUPS =
-            Set.of("demo", "lab", "kubernetes", "cluster");
+    Path module, List<String> selectors, Set<String> tags, Set<String> locks, int seconds) {
+  private static final Set<String> MULTI_NODE_GROUPS =
+      Set.of("demo", "lab", "kubernetes", "cluster");
 
-    /**
-     * Reads the annotations in source files and groups the classes into jobs.
-     *
-     * @param sources paths of the form {@code MODULE/src/test/java/CLASS.java[#method]}
-     * @param durations seconds by simple class name; a missing class counts as one second
-     */
-    static List<TestJob> read(List<String> sources, Map<String, Integer> durations)
-            throws IOException {
-        var jobs = new TreeMap<String, TestJob>();
-        for (var source : sources.stream().distinct().sorted().toList()) {
-            var parts = source.split("/src/test/java/", 2);
-            var selector = parts[1].replaceFirst("\\.java", "").replace('/', '.');
-            var text = Files.readString(Path.of(source.replaceFirst("#.*", "")));
-            var job =
-                    new TestJob(
-                            Path.of(parts[0]),
-                            List.of(selector),
-                            annotations(text, "Tag"),
-                            annotations(text, "ResourceLock"),
-                            durations.getOrDefault(simpleName(selector), 1));
-            var key =
-                    annotations(text, "SharesFixture").stream()
-                            .findAny()
-                            .orElse(simpleName(selector));
-            jobs.merge(parts[0] + " " + key, job, TestJob::plus);
-        }
-        return List.copyOf(jobs.values());
+  /**
+   * Reads the annotations in source files and groups the classes into jobs.
+   *
+   * @param sources paths of the form {@code MODULE/src/test/java/CLASS.java[#method]}
+   * @param durations seconds by simple class name; a missing class counts as one second
+   */
+  static List<TestJob> read(List<String> sources, Map<String, Integer> durations)
+      throws IOException {
+    var jobs = new TreeMap<String, TestJob>();
+    for (var source : sources.stream().distinct().sorted().toList()) {
+      var parts = source.split("/src/test/java/", 2);
+      var selector = parts[1].replaceFirst("\\.java", "").replace('/', '.');
+      var text = Files.readString(Path.of(source.replaceFirst("#.*", "")));
+      var job =
+          new TestJob(
+              Path.of(parts[0]),
+              List.of(selector),
+              annotations(text, "Tag"),
+              annotations(text, "ResourceLock"),
+              durations.getOrDefault(simpleName(selector), 1));
+      var key = annotations(text, "SharesFixture").stream().findAny().orElse(simpleName(selector));
+      jobs.merge(parts[0] + " " + key, job, TestJob::plus);
     }
+    return List.copyOf(jobs.values());
+  }
 
-    /** Returns the simple name of a selector's top-level class. */
-    static String simpleName(String selector) {
-        return selector.replaceFirst("[#$].*", "").replaceFirst(".*\\.", "");
-    }
+  /** Returns the simple name of a selector's top-level class. */
+  static String simpleName(String selector) {
+    return selector.replaceFirst("[#$].*", "").replaceFirst(".*\\.", "");
+  }
 
-    /** Returns the simple name of the first class. */
-    String name() {
-        return simpleName(selectors.getFirst());
-    }
+  /** Returns the simple name of the first class. */
+  String name() {
+    return simpleName(selectors.getFirst());
+  }
 
-    /** Returns whether the job starts several nodes, as a lab does. */
-    boolean isMultiNode() {
-        return !Collections.disjoint(tags, MULTI_NODE_GROUPS);
-    }
+  /** Returns whether the job starts several nodes, as a lab does. */
+  boolean isMultiNode() {
+    return !Collections.disjoint(tags, MULTI_NODE_GROUPS);
+  }
 
-    /** Returns whether the job needs the whole host. */
-    boolean isAlone() {
-        return tags.contains("alone");
-    }
+  /** Returns whether the job needs the whole host. */
+  boolean isAlone() {
+    return tags.contains("alone");
+  }
 
-    private TestJob plus(TestJob next) {
-        return new TestJob(
-                module,
-                Stream.concat(selectors.stream(), next.selectors.stream()).toList(),
-                Stream.concat(tags.stream(), next.tags.stream()).collect(Collectors.toSet()),
-                Stream.concat(locks.stream(), next.locks.stream()).collect(Collectors.toSet()),
-                seconds + next.seconds);
-    }
+  private TestJob plus(TestJob next) {
+    return new TestJob(
+        module,
+        Stream.concat(selectors.stream(), next.selectors.stream()).toList(),
+        Stream.concat(tags.stream(), next.tags.stream()).collect(Collectors.toSet()),
+        Stream.concat(locks.stream(), next.locks.stream()).collect(Collectors.toSet()),
+        seconds + next.seconds);
+  }
 
-    private static Set<String> annotations(String source, String name) {
-        return Pattern.compile("(?m)^@" + name + "\\(\"(.*)\"\\)")
-                .matcher(source)
-                .results()
-                .map(match -> match.group(1))
-                .collect(Collectors.toSet());
-    }
+  private static Set<String> annotations(String source, String name) {
+    return Pattern.compile("(?m)^@" + name + "\\(\"(.*)\"\\)")
+        .matcher(source)
+        .results()
+        .map(match -> match.group(1))
+        .collect(Collectors.toSet());
+  }
 }

@@ -16,67 +16,64 @@ import java.util.Optional;
  * them run at once. Not thread-safe.
  */
 final class TestScheduler {
-    private static final int MAX_MULTI_NODE_JOBS = 2;
+  private static final int MAX_MULTI_NODE_JOBS = 2;
 
-    private final int slots;
-    private final List<TestJob> pending;
-    private final List<TestJob> running = new ArrayList<>();
+  private final int slots;
+  private final List<TestJob> pending;
+  private final List<TestJob> running = new ArrayList<>();
 
-    TestScheduler(List<TestJob> jobs, int slots) {
-        this.slots = slots;
-        this.pending = new ArrayList<>(jobs);
-        pending.sort(
-                Comparator.comparing(TestJob::isAlone)
-                        .thenComparingInt(job -> -serialSeconds(job, jobs))
-                        .thenComparingInt(job -> -job.seconds()));
-    }
+  TestScheduler(List<TestJob> jobs, int slots) {
+    this.slots = slots;
+    this.pending = new ArrayList<>(jobs);
+    pending.sort(
+        Comparator.comparing(TestJob::isAlone)
+            .thenComparingInt(job -> -serialSeconds(job, jobs))
+            .thenComparingInt(job -> -job.seconds()));
+  }
 
-    /** Returns a job that may start now, which counts as running until {@link #finish}. */
-    Optional<TestJob> start() {
-        int free = slots - running.stream().mapToInt(this::slotsOf).sum();
-        // If the next job needs more slots, wait for them. Shorter jobs would take them forever.
-        var next =
-                pending.stream()
-                        .filter(job -> !isBlocked(job))
-                        .findFirst()
-                        .filter(job -> slotsOf(job) <= free);
-        next.ifPresent(pending::remove);
-        next.ifPresent(running::add);
-        return next;
-    }
+  /** Returns a job that may start now, which counts as running until {@link #finish}. */
+  Optional<TestJob> start() {
+    int free = slots - running.stream().mapToInt(this::slotsOf).sum();
+    // If the next job needs more slots, wait for them. Shorter jobs would take them forever.
+    var next =
+        pending.stream()
+            .filter(job -> !isBlocked(job))
+            .findFirst()
+            .filter(job -> slotsOf(job) <= free);
+    next.ifPresent(pending::remove);
+    next.ifPresent(running::add);
+    return next;
+  }
 
-    void finish(TestJob job) {
-        running.remove(job);
-    }
+  void finish(TestJob job) {
+    running.remove(job);
+  }
 
-    boolean isDone() {
-        return pending.isEmpty() && running.isEmpty();
-    }
+  boolean isDone() {
+    return pending.isEmpty() && running.isEmpty();
+  }
 
-    List<TestJob> pending() {
-        return List.copyOf(pending);
-    }
+  List<TestJob> pending() {
+    return List.copyOf(pending);
+  }
 
-    private boolean isBlocked(TestJob job) {
-        long multiNode = running.stream().filter(TestJob::isMultiNode).count();
-        return (job.isMultiNode() && multiNode >= MAX_MULTI_NODE_JOBS)
-                || running.stream().anyMatch(other -> shareLock(job, other));
-    }
+  private boolean isBlocked(TestJob job) {
+    long multiNode = running.stream().filter(TestJob::isMultiNode).count();
+    return (job.isMultiNode() && multiNode >= MAX_MULTI_NODE_JOBS)
+        || running.stream().anyMatch(other -> shareLock(job, other));
+  }
 
-    private int slotsOf(TestJob job) {
-        return job.isAlone() ? slots : Math.min(slots, job.isMultiNode() ? 2 : 1);
-    }
+  private int slotsOf(TestJob job) {
+    return job.isAlone() ? slots : Math.min(slots, job.isMultiNode() ? 2 : 1);
+  }
 
-    private static int serialSeconds(TestJob job, List<TestJob> jobs) {
-        return job.locks().isEmpty()
-                ? job.seconds()
-                : jobs.stream()
-                        .filter(other -> shareLock(job, other))
-                        .mapToInt(TestJob::seconds)
-                        .sum();
-    }
+  private static int serialSeconds(TestJob job, List<TestJob> jobs) {
+    return job.locks().isEmpty()
+        ? job.seconds()
+        : jobs.stream().filter(other -> shareLock(job, other)).mapToInt(TestJob::seconds).sum();
+  }
 
-    private static boolean shareLock(TestJob one, TestJob other) {
-        return !Collections.disjoint(one.locks(), other.locks());
-    }
+  private static boolean shareLock(TestJob one, TestJob other) {
+    return !Collections.disjoint(one.locks(), other.locks());
+  }
 }

@@ -13,38 +13,34 @@ import java.util.Locale;
  * @param message the reason for a failed or skipped check, or a measurement
  */
 record CheckResult(
-        ConnectivityTestKind test,
-        PathKind path,
-        String from,
-        String to,
-        String check,
-        Outcome outcome,
-        String message) {
-    enum Outcome {
-        PASSED,
-        FAILED,
-        SKIPPED,
-        /** The check would run, but this is a dry run. */
-        PLANNED;
+    ConnectivityTestKind test,
+    PathKind path,
+    String from,
+    String to,
+    String check,
+    Outcome outcome,
+    String message) {
+  enum Outcome {
+    PASSED,
+    FAILED,
+    SKIPPED,
+    /** The check would run, but this is a dry run. */
+    PLANNED;
 
-        @Override
-        public String toString() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
     }
+  }
 
-    CheckResult {
-        // Messages come from pods on edges, and must not control the terminal or break the XML.
-        message = message.replaceAll("[^ -~]+", " ").strip();
-    }
+  CheckResult {
+    // Messages come from pods on edges, and must not control the terminal or break the XML.
+    message = message.replaceAll("[^ -~]+", " ").strip();
+  }
 
-    static CheckResult of(
-            ConnectivityTestKind test,
-            TestedPath path,
-            String check,
-            Outcome outcome,
-            String message) {
-        return new CheckResult(
-                test, path.kind(), path.from().label(), path.to().label(), check, outcome, message);
-    }
+  static CheckResult of(
+      ConnectivityTestKind test, TestedPath path, String check, Outcome outcome, String message) {
+    return new CheckResult(
+        test, path.kind(), path.from().label(), path.to().label(), check, outcome, message);
+  }
 }

@@ -14,38 +14,37 @@ import java.util.Set;
  * @param known the results that need no pods, such as skipped kinds of path
  */
 record ConnectivityPlan(List<TestedPath> paths, List<CheckResult> known) {
-    /**
-     * One direction between two nodes, with the tests that run on it.
-     *
-     * @param fromPeer on a forbidden path, a node that the client must reach, as a positive control
-     * @param toPeer on a forbidden path, a node that must reach the server, as a positive control
-     */
-    record TestedPath(
-            PathKind kind,
-            TestNode from,
-            TestNode to,
-            Set<ConnectivityTestKind> tests,
-            TestNode fromPeer,
-            TestNode toPeer) {
-        List<TestNode> hosts() {
-            return List.of(from, to, fromPeer, toPeer);
-        }
-    }
-
-    /** Returns the nodes that run test pods. */
+  /**
+   * One direction between two nodes, with the tests that run on it.
+   *
+   * @param fromPeer on a forbidden path, a node that the client must reach, as a positive control
+   * @param toPeer on a forbidden path, a node that must reach the server, as a positive control
+   */
+  record TestedPath(
+      PathKind kind,
+      TestNode from,
+      TestNode to,
+      Set<ConnectivityTestKind> tests,
+      TestNode fromPeer,
+      TestNode toPeer) {
     List<TestNode> hosts() {
-        return paths.stream().flatMap(path -> path.hosts().stream()).distinct().toList();
+      return List.of(from, to, fromPeer, toPeer);
     }
+  }
 
-    /** Returns the results of a dry run. */
-    List<CheckResult> preview() {
-        var results = new ArrayList<CheckResult>();
-        for (var path : paths) {
-            path.tests()
-                    .forEach(test ->
-                            results.add(CheckResult.of(test, path, "", Outcome.PLANNED, "")));
-        }
-        results.addAll(known);
-        return results;
+  /** Returns the nodes that run test pods. */
+  List<TestNode> hosts() {
+    return paths.stream().flatMap(path -> path.hosts().stream()).distinct().toList();
+  }
+
+  /** Returns the results of a dry run. */
+  List<CheckResult> preview() {
+    var results = new ArrayList<CheckResult>();
+    for (var path : paths) {
+      path.tests()
+          .forEach(test -> results.add(CheckResult.of(test, path, "", Outcome.PLANNED, "")));
     }
+    results.addAll(known);
+    return results;
+  }
 }

@@ -11,29 +11,28 @@ import java.util.Set;
 
 /** A group of connectivity checks that {@code --test} can select. */
 enum ConnectivityTestKind {
-    POD,
-    SERVICE,
-    DNS,
-    MTU,
-    ISOLATION,
-    POLICY;
+  POD,
+  SERVICE,
+  DNS,
+  MTU,
+  ISOLATION,
+  POLICY;
 
-    /** Returns the tests with the given names, or all tests if there are no names. */
-    static Set<ConnectivityTestKind> parse(List<String> names) {
-        var tests = EnumSet.allOf(ConnectivityTestKind.class);
-        for (var name : names) {
-            if (tests.stream().noneMatch(test -> test.toString().equals(name))) {
-                throw new CommandException(
-                        ExitCode.USAGE,
-                        "unknown test '%s' in --test: use any of %s".formatted(name, tests));
-            }
-        }
-        tests.removeIf(test -> !names.isEmpty() && !names.contains(test.toString()));
-        return tests;
+  /** Returns the tests with the given names, or all tests if there are no names. */
+  static Set<ConnectivityTestKind> parse(List<String> names) {
+    var tests = EnumSet.allOf(ConnectivityTestKind.class);
+    for (var name : names) {
+      if (tests.stream().noneMatch(test -> test.toString().equals(name))) {
+        throw new CommandException(
+            ExitCode.USAGE, "unknown test '%s' in --test: use any of %s".formatted(name, tests));
+      }
     }
+    tests.removeIf(test -> !names.isEmpty() && !names.contains(test.toString()));
+    return tests;
+  }
 
-    @Override
-    public String toString() {
-        return name().toLowerCase(Locale.ROOT);
-    }
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
 }

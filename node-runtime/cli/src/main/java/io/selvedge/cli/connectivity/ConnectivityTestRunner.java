@@ -30,280 +30,263 @@ import java.util.stream.Collectors;
  * round, and deletes all objects afterwards, also if the process is interrupted.
  */
 final class ConnectivityTestRunner {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    /** The longest time for a pod to start, which includes pulling its image. */
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+  /** The longest time for a pod to start, which includes pulling its image. */
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
 
-    /** The time that Services, DNS and policies have to take effect. */
-    private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
+  /** The time that Services, DNS and policies have to take effect. */
+  private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
 
-    /** The longest run of a client pod: two retry periods, each with its last attempts. */
-    private static final Duration CLIENT_TIMEOUT = RETRY_PERIOD.multipliedBy(2).plusSeconds(30);
+  /** The longest run of a client pod: two retry periods, each with its last attempts. */
+  private static final Duration CLIENT_TIMEOUT = RETRY_PERIOD.multipliedBy(2).plusSeconds(30);
 
-    /** A cluster in which the test creates pods. */
-    record TargetCluster(KubeApiClient client, ConnectivityTestInputs facts) {}
+  /** A cluster in which the test creates pods. */
+  record TargetCluster(KubeApiClient client, ConnectivityTestInputs facts) {}
 
-    private record PodRef(TestNode host, String name) {}
+  private record PodRef(TestNode host, String name) {}
 
-    private final ConnectivityPlan plan;
-    private final Duration timeout;
-    private final LongSupplier nanoClock;
-    private final Consumer<String> progress;
-    private final long deadline;
-    private final Map<String, ConnectivityNamespace> namespaces = new LinkedHashMap<>();
-    private final Map<String, List<String>> pullSecrets = new HashMap<>();
-    private final Map<TestNode, ProbeCheck.EchoServer> servers = new HashMap<>();
-    private final Map<TestNode, String> startFailures = new HashMap<>();
-    private final Map<Probe, ProbeCheck.ProbeResult> answers = new HashMap<>();
-    private int clientCount;
+  private final ConnectivityPlan plan;
+  private final Duration timeout;
+  private final LongSupplier nanoClock;
+  private final Consumer<String> progress;
+  private final long deadline;
+  private final Map<String, ConnectivityNamespace> namespaces = new LinkedHashMap<>();
+  private final Map<String, List<String>> pullSecrets = new HashMap<>();
+  private final Map<TestNode, ProbeCheck.EchoServer> servers = new HashMap<>();
+  private final Map<TestNode, String> startFailures = new HashMap<>();
+  private final Map<Probe, ProbeCheck.ProbeResult> answers = new HashMap<>();
+  private int clientCount;
 
-    ConnectivityTestRunner(
-            ConnectivityPlan plan,
-            List<TargetCluster> targets,
-            Duration timeout,
-            LongSupplier nanoClock,
-            Consumer<String> progress) {
-        this.plan = plan;
-        this.timeout = timeout;
-        this.nanoClock = nanoClock;
-        this.progress = progress;
-        this.deadline = nanoClock.getAsLong() + timeout.toNanos();
-        for (var target : targets) {
-            var name = target.facts().name();
-            if (plan.hosts().stream().anyMatch(host -> host.cluster().equals(name))) {
-                namespaces.put(
-                        name, new ConnectivityNamespace(target.client(), nanoClock, progress));
-                pullSecrets.put(name, target.facts().pullSecrets());
-            }
-        }
+  ConnectivityTestRunner(
+      ConnectivityPlan plan,
+      List<TargetCluster> targets,
+      Duration timeout,
+      LongSupplier nanoClock,
+      Consumer<String> progress) {
+    this.plan = plan;
+    this.timeout = timeout;
+    this.nanoClock = nanoClock;
+    this.progress = progress;
+    this.deadline = nanoClock.getAsLong() + timeout.toNanos();
+    for (var target : targets) {
+      var name = target.facts().name();
+      if (plan.hosts().stream().anyMatch(host -> host.cluster().equals(name))) {
+        namespaces.put(name, new ConnectivityNamespace(target.client(), nanoClock, progress));
+        pullSecrets.put(name, target.facts().pullSecrets());
+      }
     }
+  }
 
-    List<CheckResult> run() throws IOException {
-        var cleanup = new Thread(this::abort, "connectivity-cleanup");
-        Runtime.getRuntime().addShutdownHook(cleanup);
-        try {
-            for (var entry : namespaces.entrySet()) {
-                entry.getValue().open(pullSecrets.getOrDefault(entry.getKey(), List.of()));
-            }
-            startServers();
-            var results = runChecks();
-            namespaces.values().forEach(ConnectivityNamespace::deleteAbandoned);
-            return results;
-        } finally {
-            namespaces.values().stream()
-                    .filter(ConnectivityNamespace::delete)
-                    .toList()
-                    .forEach(ConnectivityNamespace::awaitDeletion);
-            try {
-                Runtime.getRuntime().removeShutdownHook(cleanup);
-            } catch (IllegalStateException shuttingDown) {
-                // The hook is already running, and deleting twice is harmless.
-            }
-        }
+  List<CheckResult> run() throws IOException {
+    var cleanup = new Thread(this::abort, "connectivity-cleanup");
+    Runtime.getRuntime().addShutdownHook(cleanup);
+    try {
+      for (var entry : namespaces.entrySet()) {
+        entry.getValue().open(pullSecrets.getOrDefault(entry.getKey(), List.of()));
+      }
+      startServers();
+      var results = runChecks();
+      namespaces.values().forEach(ConnectivityNamespace::deleteAbandoned);
+      return results;
+    } finally {
+      namespaces.values().stream()
+          .filter(ConnectivityNamespace::delete)
+          .toList()
+          .forEach(ConnectivityNamespace::awaitDeletion);
+      try {
+        Runtime.getRuntime().removeShutdownHook(cleanup);
+      } catch (IllegalStateException shuttingDown) {
+        // The hook is already running, and deleting twice is harmless.
+      }
     }
+  }
 
-    /** Deletes the test's objects without waiting. The JVM calls this method on Ctrl-C. */
-    void abort() {
-        progress.accept("interrupted; deleting the test pods");
-        namespaces.values().forEach(ConnectivityNamespace::delete);
+  /** Deletes the test's objects without waiting. The JVM calls this method on Ctrl-C. */
+  void abort() {
+    progress.accept("interrupted; deleting the test pods");
+    namespaces.values().forEach(ConnectivityNamespace::delete);
+  }
+
+  private void startServers() throws IOException {
+    var clusterIps = new LinkedHashMap<PodRef, List<String>>();
+    for (var host : plan.hosts()) {
+      if (host.image().isEmpty()) {
+        startFailures.put(host, "the Fabric has no spec.workloads.image; specify --image");
+        continue;
+      }
+      var name = "echo-" + clusterIps.size();
+      var namespace = namespace(host);
+      progress.accept("starting %s/%s on %s".formatted(namespace.name(), name, host.name()));
+      namespace.create(
+          "pods", ProbeKubernetesObjects.server(name, host, pullSecrets(host), timeout));
+      List<String> addresses = List.of();
+      if (needsServices(host)) {
+        namespace.create("services", ProbeKubernetesObjects.service(name, true));
+        var service = namespace.create("services", ProbeKubernetesObjects.service(name, false));
+        addresses = KubeObjects.texts(service.at("/spec/clusterIPs"));
+      }
+      clusterIps.put(new PodRef(host, name), addresses);
     }
+    var pods = await(clusterIps.keySet(), START_TIMEOUT, pod -> isServing(pod) || hasEnded(pod));
+    pods.forEach((ref, pod) -> {
+      if (isServing(pod)) {
+        servers.put(
+            ref.host(),
+            new ProbeCheck.EchoServer(
+                namespace(ref.host()).name(),
+                ref.name(),
+                byFamily(pod.at("/status/podIPs").findValuesAsText("ip")),
+                byFamily(clusterIps.getOrDefault(ref, List.of()))));
+      } else {
+        startFailures.put(ref.host(), ProbeKubernetesObjects.describe(pod));
+      }
+    });
+  }
 
-    private void startServers() throws IOException {
-        var clusterIps = new LinkedHashMap<PodRef, List<String>>();
-        for (var host : plan.hosts()) {
-            if (host.image().isEmpty()) {
-                startFailures.put(host, "the Fabric has no spec.workloads.image; specify --image");
-                continue;
-            }
-            var name = "echo-" + clusterIps.size();
-            var namespace = namespace(host);
-            progress.accept("starting %s/%s on %s".formatted(namespace.name(), name, host.name()));
-            namespace.create(
-                    "pods", ProbeKubernetesObjects.server(name, host, pullSecrets(host), timeout));
-            List<String> addresses = List.of();
-            if (needsServices(host)) {
-                namespace.create("services", ProbeKubernetesObjects.service(name, true));
-                var service =
-                        namespace.create("services", ProbeKubernetesObjects.service(name, false));
-                addresses = KubeObjects.texts(service.at("/spec/clusterIPs"));
-            }
-            clusterIps.put(new PodRef(host, name), addresses);
+  private boolean needsServices(TestNode host) {
+    return plan.paths().stream()
+        .filter(path -> path.to().equals(host))
+        .flatMap(path -> path.tests().stream())
+        .anyMatch(test -> test == ConnectivityTestKind.SERVICE || test == ConnectivityTestKind.DNS);
+  }
+
+  private List<CheckResult> runChecks() throws IOException {
+    var results = new ArrayList<CheckResult>();
+    var checks = new ArrayList<ProbeCheck>();
+    for (var path : plan.paths()) {
+      var broken = path.hosts().stream().filter(startFailures::containsKey).findFirst();
+      var own =
+          broken.isPresent()
+              ? List.<ProbeCheck>of()
+              : ProbeCheck.of(path, host -> Objects.requireNonNull(servers.get(host)));
+      checks.addAll(own);
+      var problem =
+          broken
+              .map(host ->
+                  "the server pod on %s did not start: %s"
+                      .formatted(host.label(), startFailures.get(host)))
+              .orElse("the client and the server have no IP family in common");
+      for (var test : path.tests()) {
+        if (own.stream().noneMatch(check -> check.test() == test)) {
+          results.add(CheckResult.of(test, path, "test pods", Outcome.FAILED, problem));
         }
-        var pods =
-                await(clusterIps.keySet(), START_TIMEOUT, pod -> isServing(pod) || hasEnded(pod));
-        pods.forEach((ref, pod) -> {
-            if (isServing(pod)) {
-                servers.put(
-                        ref.host(),
-                        new ProbeCheck.EchoServer(
-                                namespace(ref.host()).name(),
-                                ref.name(),
-                                byFamily(pod.at("/status/podIPs").findValuesAsText("ip")),
-                                byFamily(clusterIps.getOrDefault(ref, List.of()))));
-            } else {
-                startFailures.put(ref.host(), ProbeKubernetesObjects.describe(pod));
+      }
+    }
+    for (var round : ClientPodRound.values()) {
+      runRound(round, checks);
+    }
+    checks.forEach(check -> results.add(check.evaluate(answers)));
+    results.addAll(plan.known());
+    return results;
+  }
+
+  private void runRound(ClientPodRound round, List<ProbeCheck> checks) throws IOException {
+    var byHost =
+        checks.stream()
+            .filter(check -> !check.hasFailedControl(answers))
+            .flatMap(check -> check.probes().stream())
+            .filter(probe -> probe.round() == round)
+            .distinct()
+            .collect(Collectors.groupingBy(Probe::from, LinkedHashMap::new, Collectors.toList()));
+    if (byHost.isEmpty() || nanoClock.getAsLong() - deadline >= 0) {
+      return;
+    }
+    progress.accept("checking " + round.subject());
+    if (round == ClientPodRound.DENY || round == ClientPodRound.ALLOW) {
+      namespace(byHost.keySet().iterator().next())
+          .create(
+              "networkpolicies",
+              round == ClientPodRound.DENY
+                  ? ProbeKubernetesObjects.denyPolicy()
+                  : ProbeKubernetesObjects.allowPolicy());
+    }
+    var clients = new LinkedHashMap<PodRef, List<Probe>>();
+    for (var entry : byHost.entrySet()) {
+      var host = entry.getKey();
+      var all = entry.getValue();
+      for (int from = 0; from < all.size(); from += ProbeKubernetesObjects.MAX_PROBES_PER_POD) {
+        var probes =
+            all.subList(
+                from, Math.min(all.size(), from + ProbeKubernetesObjects.MAX_PROBES_PER_POD));
+        var name = "client-" + clientCount++;
+        namespace(host)
+            .create(
+                "pods",
+                ProbeKubernetesObjects.client(
+                    name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
+        clients.put(new PodRef(host, name), probes);
+      }
+    }
+    await(clients.keySet(), START_TIMEOUT.plus(CLIENT_TIMEOUT), ConnectivityTestRunner::hasEnded)
+        .forEach((ref, pod) -> {
+          var probes = clients.getOrDefault(ref, List.of());
+          // Probes that --timeout has cut short get no answer, and are reported as such.
+          if (hasEnded(pod) || nanoClock.getAsLong() - deadline < 0) {
+            for (int id = 0; id < probes.size(); id++) {
+              answers.put(probes.get(id), ProbeKubernetesObjects.answer(pod, id));
             }
+          }
         });
-    }
+  }
 
-    private boolean needsServices(TestNode host) {
-        return plan.paths().stream()
-                .filter(path -> path.to().equals(host))
-                .flatMap(path -> path.tests().stream())
-                .anyMatch(test ->
-                        test == ConnectivityTestKind.SERVICE || test == ConnectivityTestKind.DNS);
-    }
-
-    private List<CheckResult> runChecks() throws IOException {
-        var results = new ArrayList<CheckResult>();
-        var checks = new ArrayList<ProbeCheck>();
-        for (var path : plan.paths()) {
-            var broken = path.hosts().stream().filter(startFailures::containsKey).findFirst();
-            var own =
-                    broken.isPresent()
-                            ? List.<ProbeCheck>of()
-                            : ProbeCheck.of(
-                                    path, host -> Objects.requireNonNull(servers.get(host)));
-            checks.addAll(own);
-            var problem =
-                    broken.map(host ->
-                                    "the server pod on %s did not start: %s"
-                                            .formatted(host.label(), startFailures.get(host)))
-                            .orElse("the client and the server have no IP family in common");
-            for (var test : path.tests()) {
-                if (own.stream().noneMatch(check -> check.test() == test)) {
-                    results.add(CheckResult.of(test, path, "test pods", Outcome.FAILED, problem));
-                }
-            }
+  /** Returns the pods when all of them meet a condition, or in their last state at the timeout. */
+  private Map<PodRef, JsonNode> await(Set<PodRef> refs, Duration limit, Predicate<JsonNode> done)
+      throws IOException {
+    long start = nanoClock.getAsLong();
+    while (true) {
+      long now = nanoClock.getAsLong();
+      boolean expired = now - deadline >= 0 || now - start >= limit.toNanos();
+      try {
+        var pods = read(refs);
+        if (expired || pods.values().stream().allMatch(done)) {
+          return pods;
         }
-        for (var round : ClientPodRound.values()) {
-            runRound(round, checks);
+      } catch (IOException failed) {
+        // The API server may be unreachable briefly, which does not affect the pods.
+        if (expired) {
+          throw failed;
         }
-        checks.forEach(check -> results.add(check.evaluate(answers)));
-        results.addAll(plan.known());
-        return results;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
+  }
 
-    private void runRound(ClientPodRound round, List<ProbeCheck> checks) throws IOException {
-        var byHost =
-                checks.stream()
-                        .filter(check -> !check.hasFailedControl(answers))
-                        .flatMap(check -> check.probes().stream())
-                        .filter(probe -> probe.round() == round)
-                        .distinct()
-                        .collect(
-                                Collectors.groupingBy(
-                                        Probe::from, LinkedHashMap::new, Collectors.toList()));
-        if (byHost.isEmpty() || nanoClock.getAsLong() - deadline >= 0) {
-            return;
+  private Map<PodRef, JsonNode> read(Set<PodRef> refs) throws IOException {
+    var pods = new HashMap<PodRef, JsonNode>();
+    for (var entry : namespaces.entrySet()) {
+      var listed = entry.getValue().pods();
+      for (var ref : refs) {
+        if (ref.host().cluster().equals(entry.getKey())) {
+          pods.put(ref, listed.getOrDefault(ref.name(), KubeApiClient.JSON.missingNode()));
         }
-        progress.accept("checking " + round.subject());
-        if (round == ClientPodRound.DENY || round == ClientPodRound.ALLOW) {
-            namespace(byHost.keySet().iterator().next())
-                    .create(
-                            "networkpolicies",
-                            round == ClientPodRound.DENY
-                                    ? ProbeKubernetesObjects.denyPolicy()
-                                    : ProbeKubernetesObjects.allowPolicy());
-        }
-        var clients = new LinkedHashMap<PodRef, List<Probe>>();
-        for (var entry : byHost.entrySet()) {
-            var host = entry.getKey();
-            var all = entry.getValue();
-            for (int from = 0;
-                    from < all.size();
-                    from += ProbeKubernetesObjects.MAX_PROBES_PER_POD) {
-                var probes =
-                        all.subList(
-                                from,
-                                Math.min(
-                                        all.size(),
-                                        from + ProbeKubernetesObjects.MAX_PROBES_PER_POD));
-                var name = "client-" + clientCount++;
-                namespace(host)
-                        .create(
-                                "pods",
-                                ProbeKubernetesObjects.client(
-                                        name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
-                clients.put(new PodRef(host, name), probes);
-            }
-        }
-        await(
-                        clients.keySet(),
-                        START_TIMEOUT.plus(CLIENT_TIMEOUT),
-                        ConnectivityTestRunner::hasEnded)
-                .forEach((ref, pod) -> {
-                    var probes = clients.getOrDefault(ref, List.of());
-                    // Probes that --timeout has cut short get no answer, and are reported as such.
-                    if (hasEnded(pod) || nanoClock.getAsLong() - deadline < 0) {
-                        for (int id = 0; id < probes.size(); id++) {
-                            answers.put(probes.get(id), ProbeKubernetesObjects.answer(pod, id));
-                        }
-                    }
-                });
+      }
     }
+    return pods;
+  }
 
-    /**
-     * Returns the pods when all of them meet a condition, or in their last state at the timeout.
-     */
-    private Map<PodRef, JsonNode> await(Set<PodRef> refs, Duration limit, Predicate<JsonNode> done)
-            throws IOException {
-        long start = nanoClock.getAsLong();
-        while (true) {
-            long now = nanoClock.getAsLong();
-            boolean expired = now - deadline >= 0 || now - start >= limit.toNanos();
-            try {
-                var pods = read(refs);
-                if (expired || pods.values().stream().allMatch(done)) {
-                    return pods;
-                }
-            } catch (IOException failed) {
-                // The API server may be unreachable briefly, which does not affect the pods.
-                if (expired) {
-                    throw failed;
-                }
-            }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        }
-    }
+  private static boolean isServing(JsonNode pod) {
+    return pod.at("/status/containerStatuses/0/state").has("running")
+        && !pod.at("/status/podIPs").isEmpty();
+  }
 
-    private Map<PodRef, JsonNode> read(Set<PodRef> refs) throws IOException {
-        var pods = new HashMap<PodRef, JsonNode>();
-        for (var entry : namespaces.entrySet()) {
-            var listed = entry.getValue().pods();
-            for (var ref : refs) {
-                if (ref.host().cluster().equals(entry.getKey())) {
-                    pods.put(
-                            ref, listed.getOrDefault(ref.name(), KubeApiClient.JSON.missingNode()));
-                }
-            }
-        }
-        return pods;
-    }
+  private static boolean hasEnded(JsonNode pod) {
+    return pod.isMissingNode()
+        || pod.at("/status/containerStatuses/0/state").has("terminated")
+        || pod.at("/status/phase").asText().equals("Failed");
+  }
 
-    private static boolean isServing(JsonNode pod) {
-        return pod.at("/status/containerStatuses/0/state").has("running")
-                && !pod.at("/status/podIPs").isEmpty();
-    }
+  private static Map<String, String> byFamily(List<String> addresses) {
+    var families = new TreeMap<String, String>();
+    addresses.forEach(address -> families.putIfAbsent(ProbeCheck.family(address), address));
+    return families;
+  }
 
-    private static boolean hasEnded(JsonNode pod) {
-        return pod.isMissingNode()
-                || pod.at("/status/containerStatuses/0/state").has("terminated")
-                || pod.at("/status/phase").asText().equals("Failed");
-    }
+  private ConnectivityNamespace namespace(TestNode host) {
+    return Objects.requireNonNull(namespaces.get(host.cluster()));
+  }
 
-    private static Map<String, String> byFamily(List<String> addresses) {
-        var families = new TreeMap<String, String>();
-        addresses.forEach(address -> families.putIfAbsent(ProbeCheck.family(address), address));
-        return families;
-    }
-
-    private ConnectivityNamespace namespace(TestNode host) {
-        return Objects.requireNonNull(namespaces.get(host.cluster()));
-    }
-
-    private List<String> pullSecrets(TestNode host) {
-        return pullSecrets.getOrDefault(host.cluster(), List.of());
-    }
+  private List<String> pullSecrets(TestNode host) {
+    return pullSecrets.getOrDefault(host.cluster(), List.of());
+  }
 }

@@ -28,149 +28,145 @@ import org.jspecify.annotations.Nullable;
  * @param revisions the revisions, oldest first
  */
 record HelmRelease(List<Revision> revisions) {
-    private static final Pattern AGENT_IMAGE = Pattern.compile("selvedge.io/agents: (\\S+)");
+  private static final Pattern AGENT_IMAGE = Pattern.compile("selvedge.io/agents: (\\S+)");
 
-    /**
-     * One revision of the release.
-     *
-     * @param secret the name of the Secret that stores the revision
-     * @param status Helm's status, such as {@code deployed} or {@code pending-install}
-     * @param values the values that the user supplied
-     */
-    record Revision(
-            String secret,
-            int number,
-            String status,
-            String appVersion,
-            JsonNode values,
-            String agentImage,
-            boolean isRollback) {
-        boolean isComplete() {
-            return status.equals("deployed") || status.equals("superseded");
-        }
-
-        /** Returns the version and the values, without those that only control the rollout. */
-        List<Object> content() {
-            var content = JSON.createObjectNode();
-            values.forEachEntry(content::set);
-            return List.of(appVersion, content.without("rollout"));
-        }
-
-        boolean isPending() {
-            return status.startsWith("pending-");
-        }
+  /**
+   * One revision of the release.
+   *
+   * @param secret the name of the Secret that stores the revision
+   * @param status Helm's status, such as {@code deployed} or {@code pending-install}
+   * @param values the values that the user supplied
+   */
+  record Revision(
+      String secret,
+      int number,
+      String status,
+      String appVersion,
+      JsonNode values,
+      String agentImage,
+      boolean isRollback) {
+    boolean isComplete() {
+      return status.equals("deployed") || status.equals("superseded");
     }
 
-    /** Decodes the Secrets of a release, each of which contains compressed JSON in Base64. */
-    static HelmRelease of(List<ObjectNode> secrets) throws IOException {
-        var revisions = new ArrayList<Revision>();
-        for (var secret : secrets) {
-            var compressed = Base64.getDecoder().decode(secret.at("/data/release").binaryValue());
-            try (var json = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
-                var release = JSON.readTree(json);
-                revisions.add(
-                        new Revision(
-                                KubeObjects.name(secret),
-                                release.path("version").asInt(),
-                                release.at("/info/status").asText(),
-                                release.at("/chart/metadata/appVersion").asText(),
-                                release.path("config"),
-                                AGENT_IMAGE
-                                        .matcher(release.path("manifest").asText())
-                                        .results()
-                                        .map(each -> each.group(1))
-                                        .findFirst()
-                                        .orElse(""),
-                                release.at("/info/description")
-                                        .asText()
-                                        .startsWith("Rollback to")));
-            }
-        }
-        revisions.sort(Comparator.comparingInt(Revision::number));
-        return new HelmRelease(List.copyOf(revisions));
-    }
-
-    /** Returns the status of the last revision, or {@code uninstalled} if there is none. */
-    String status() {
-        return revisions.isEmpty() ? "uninstalled" : revisions.getLast().status();
-    }
-
-    boolean exists() {
-        return !status().equals("uninstalled");
+    /** Returns the version and the values, without those that only control the rollout. */
+    List<Object> content() {
+      var content = JSON.createObjectNode();
+      values.forEachEntry(content::set);
+      return List.of(appVersion, content.without("rollout"));
     }
 
     boolean isPending() {
-        return exists() && revisions.getLast().isPending();
+      return status.startsWith("pending-");
     }
+  }
 
-    /** Returns the last revision that Helm completed, unless the release was uninstalled since. */
-    Optional<Revision> deployed() {
-        return revisions.reversed().stream()
-                .takeWhile(each -> !each.status().startsWith("uninstall"))
-                .filter(Revision::isComplete)
-                .findFirst();
+  /** Decodes the Secrets of a release, each of which contains compressed JSON in Base64. */
+  static HelmRelease of(List<ObjectNode> secrets) throws IOException {
+    var revisions = new ArrayList<Revision>();
+    for (var secret : secrets) {
+      var compressed = Base64.getDecoder().decode(secret.at("/data/release").binaryValue());
+      try (var json = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+        var release = JSON.readTree(json);
+        revisions.add(
+            new Revision(
+                KubeObjects.name(secret),
+                release.path("version").asInt(),
+                release.at("/info/status").asText(),
+                release.at("/chart/metadata/appVersion").asText(),
+                release.path("config"),
+                AGENT_IMAGE
+                    .matcher(release.path("manifest").asText())
+                    .results()
+                    .map(each -> each.group(1))
+                    .findFirst()
+                    .orElse(""),
+                release.at("/info/description").asText().startsWith("Rollback to")));
+      }
     }
+    revisions.sort(Comparator.comparingInt(Revision::number));
+    return new HelmRelease(List.copyOf(revisions));
+  }
 
-    Revision requireDeployed() {
-        return deployed()
-                .orElseThrow(() ->
-                        new CommandException(
-                                ExitCode.NOT_FOUND,
-                                "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
-    }
+  /** Returns the status of the last revision, or {@code uninstalled} if there is none. */
+  String status() {
+    return revisions.isEmpty() ? "uninstalled" : revisions.getLast().status();
+  }
 
-    /**
-     * Returns the revision with a number, or else the one that undoes the last upgrade. A repeated
-     * rollback stays at its revision, because the previous one is the broken upgrade.
-     *
-     * @param provenImage the last agent image that reached the whole fleet
-     */
-    Revision rollbackTarget(@Nullable Integer number, String provenImage) {
-        var current = requireDeployed();
-        boolean isProven = provenImage.isEmpty() || provenImage.equals(current.agentImage());
-        if (number == null
-                && (current.isRollback() || (isProven && !current.equals(revisions.getLast())))) {
-            return current;
-        }
-        var targets =
-                revisions.reversed().stream()
-                        .takeWhile(each -> !each.status().startsWith("uninstall"))
-                        .filter(Revision::isComplete)
-                        .filter(each ->
-                                number == null
-                                        ? !each.content().equals(current.content())
-                                        : each.number() == number)
-                        .toList();
-        return targets.stream()
-                .filter(each ->
-                        each.agentImage().equals(provenImage)
-                                && !provenImage.equals(current.agentImage()))
-                .findFirst()
-                .or(() -> targets.stream().findFirst())
-                .orElseThrow(() ->
-                        new CommandException(
-                                ExitCode.NOT_FOUND,
-                                "the Helm release has no such earlier revision: see 'helm history selvedge -n selvedge'"));
-    }
+  boolean exists() {
+    return !status().equals("uninstalled");
+  }
 
-    /** Returns the values to retain. The values of a failed upgrade are not retained. */
-    JsonNode values() {
-        return exists()
-                ? deployed().orElseGet(revisions::getLast).values()
-                : MissingNode.getInstance();
-    }
+  boolean isPending() {
+    return exists() && revisions.getLast().isPending();
+  }
 
-    /**
-     * Returns the revisions to delete so that Helm can run again after an interruption. A release
-     * that was never deployed loses all revisions, so that Helm runs the hooks of an installation
-     * again and adopts the objects that exist. No object of the release is deleted.
-     */
-    List<Revision> abandoned() {
-        if (!exists()) {
-            return List.of();
-        }
-        return deployed().isEmpty()
-                ? revisions
-                : revisions.stream().filter(Revision::isPending).toList();
+  /** Returns the last revision that Helm completed, unless the release was uninstalled since. */
+  Optional<Revision> deployed() {
+    return revisions.reversed().stream()
+        .takeWhile(each -> !each.status().startsWith("uninstall"))
+        .filter(Revision::isComplete)
+        .findFirst();
+  }
+
+  Revision requireDeployed() {
+    return deployed()
+        .orElseThrow(() ->
+            new CommandException(
+                ExitCode.NOT_FOUND,
+                "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
+  }
+
+  /**
+   * Returns the revision with a number, or else the one that undoes the last upgrade. A repeated
+   * rollback stays at its revision, because the previous one is the broken upgrade.
+   *
+   * @param provenImage the last agent image that reached the whole fleet
+   */
+  Revision rollbackTarget(@Nullable Integer number, String provenImage) {
+    var current = requireDeployed();
+    boolean isProven = provenImage.isEmpty() || provenImage.equals(current.agentImage());
+    if (number == null
+        && (current.isRollback() || (isProven && !current.equals(revisions.getLast())))) {
+      return current;
     }
+    var targets =
+        revisions.reversed().stream()
+            .takeWhile(each -> !each.status().startsWith("uninstall"))
+            .filter(Revision::isComplete)
+            .filter(each ->
+                number == null
+                    ? !each.content().equals(current.content())
+                    : each.number() == number)
+            .toList();
+    return targets.stream()
+        .filter(each ->
+            each.agentImage().equals(provenImage) && !provenImage.equals(current.agentImage()))
+        .findFirst()
+        .or(() -> targets.stream().findFirst())
+        .orElseThrow(() ->
+            new CommandException(
+                ExitCode.NOT_FOUND,
+                "the Helm release has no such earlier revision: see 'helm history selvedge -n"
+                    + " selvedge'"));
+  }
+
+  /** Returns the values to retain. The values of a failed upgrade are not retained. */
+  JsonNode values() {
+    return exists() ? deployed().orElseGet(revisions::getLast).values() : MissingNode.getInstance();
+  }
+
+  /**
+   * Returns the revisions to delete so that Helm can run again after an interruption. A release
+   * that was never deployed loses all revisions, so that Helm runs the hooks of an installation
+   * again and adopts the objects that exist. No object of the release is deleted.
+   */
+  List<Revision> abandoned() {
+    if (!exists()) {
+      return List.of();
+    }
+    return deployed().isEmpty()
+        ? revisions
+        : revisions.stream().filter(Revision::isPending).toList();
+  }
 }

@@ -9,20 +9,20 @@ import picocli.CommandLine.Option;
 
 /** A picocli mixin with the options that the commands which change the Helm release share. */
 final class HelmReleaseOptions {
-    @Mixin KubernetesOptions kubernetes = new KubernetesOptions();
+  @Mixin KubernetesOptions kubernetes = new KubernetesOptions();
 
-    @Mixin DryRunOption dryRun = new DryRunOption();
+  @Mixin DryRunOption dryRun = new DryRunOption();
 
-    @Option(
-            names = "--helm",
-            paramLabel = "FILE",
-            description = "Helm program to run (default: helm on the PATH).")
-    String helm = "helm";
+  @Option(
+      names = "--helm",
+      paramLabel = "FILE",
+      description = "Helm program to run (default: helm on the PATH).")
+  String helm = "helm";
 
-    @Mixin TimeoutOption timeout = new TimeoutOption();
+  @Mixin TimeoutOption timeout = new TimeoutOption();
 
-    @Option(
-            names = "--no-wait",
-            description = "Return when Helm has finished, without waiting for the nodes.")
-    boolean noWait;
+  @Option(
+      names = "--no-wait",
+      description = "Return when Helm has finished, without waiting for the nodes.")
+  boolean noWait;
 }

@@ -10,40 +10,40 @@ import picocli.CommandLine.Option;
 
 /** A picocli mixin with the options that set Helm values in {@code install} and {@code upgrade}. */
 final class HelmValueOptions {
-    @Option(
-            names = "--registry",
-            paramLabel = "REGISTRY",
-            description = "Registry that has the images, such as registry.example/selvedge.")
-    @Nullable String registry;
+  @Option(
+      names = "--registry",
+      paramLabel = "REGISTRY",
+      description = "Registry that has the images, such as registry.example/selvedge.")
+  @Nullable String registry;
 
-    @Option(
-            names = "--tag",
-            paramLabel = "TAG",
-            description = "Tag of the images (default: the version of this program).")
-    @Nullable String tag;
+  @Option(
+      names = "--tag",
+      paramLabel = "TAG",
+      description = "Tag of the images (default: the version of this program).")
+  @Nullable String tag;
 
-    @Option(
-            names = "--pull-secret",
-            paramLabel = "NAME",
-            description = "Image pull Secret in the namespace selvedge. Can be repeated.")
-    @Nullable List<String> pullSecrets;
+  @Option(
+      names = "--pull-secret",
+      paramLabel = "NAME",
+      description = "Image pull Secret in the namespace selvedge. Can be repeated.")
+  @Nullable List<String> pullSecrets;
 
-    @Option(
-            names = {"-f", "--values"},
-            paramLabel = "FILE",
-            description = "File with Helm values, or - for standard input. Can be repeated.")
-    List<Path> files = new ArrayList<>();
+  @Option(
+      names = {"-f", "--values"},
+      paramLabel = "FILE",
+      description = "File with Helm values, or - for standard input. Can be repeated.")
+  List<Path> files = new ArrayList<>();
 
-    @Option(
-            names = "--set",
-            paramLabel = "KEY=VALUE",
-            description = "Helm value, as for 'helm --set'. Can be repeated.")
-    List<String> expressions = new ArrayList<>();
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "Helm value, as for 'helm --set'. Can be repeated.")
+  List<String> expressions = new ArrayList<>();
 
-    @Option(
-            names = "--skip-check",
-            paramLabel = "CHECK",
-            split = ",",
-            description = "Continue although this preflight check fails. Can be repeated.")
-    List<String> skippedChecks = new ArrayList<>();
+  @Option(
+      names = "--skip-check",
+      paramLabel = "CHECK",
+      split = ",",
+      description = "Continue although this preflight check fails. Can be repeated.")
+  List<String> skippedChecks = new ArrayList<>();
 }

@@ -18,34 +18,33 @@ import java.util.TreeMap;
  * @param problems the values that could not be determined, each with the option that provides it
  */
 record InstallPlan(
-        ChartValues values,
-        String framework,
-        SortedSet<String> edges,
-        SortedMap<String, String> labels,
-        List<String> notes,
-        List<String> problems) {
-    String name() {
-        return values.text("cluster.name");
-    }
+    ChartValues values,
+    String framework,
+    SortedSet<String> edges,
+    SortedMap<String, String> labels,
+    List<String> notes,
+    List<String> problems) {
+  String name() {
+    return values.text("cluster.name");
+  }
 
-    String connector() {
-        return values.text("cluster.connectorNode");
-    }
+  String connector() {
+    return values.text("cluster.connectorNode");
+  }
 
-    /** Returns the name of the Node that stores the authority's keys. */
-    String authorityNode() {
-        return HelmValueDetector.authorityNode(values);
-    }
+  /** Returns the name of the Node that stores the authority's keys. */
+  String authorityNode() {
+    return HelmValueDetector.authorityNode(values);
+  }
 
-    /** Returns one {@code kubectl label} command for each label to add. */
-    List<String> labelCommands() {
-        var nodes = new TreeMap<String, List<String>>();
-        labels.forEach(
-                (node, label) -> nodes.computeIfAbsent(label, _ -> new ArrayList<>()).add(node));
-        return nodes.entrySet().stream()
-                .map(each ->
-                        "kubectl label --overwrite node %s %s"
-                                .formatted(String.join(" ", each.getValue()), each.getKey()))
-                .toList();
-    }
+  /** Returns one {@code kubectl label} command for each label to add. */
+  List<String> labelCommands() {
+    var nodes = new TreeMap<String, List<String>>();
+    labels.forEach((node, label) -> nodes.computeIfAbsent(label, _ -> new ArrayList<>()).add(node));
+    return nodes.entrySet().stream()
+        .map(each ->
+            "kubectl label --overwrite node %s %s"
+                .formatted(String.join(" ", each.getValue()), each.getKey()))
+        .toList();
+  }
 }

@@ -23,251 +23,244 @@ import java.util.stream.Stream;
  * @param notes the remarks for a complete installation
  */
 record InstallProgress(
-        boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
-    /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
-    static InstallProgress of(KubernetesClusterFacts facts) {
-        var fabric = facts.fabric();
-        var notes = new ArrayList<>(operatorNotes(facts));
-        var obstacles = obstacles(facts);
-        var ready =
-                facts.all("Pod").stream()
-                        .filter(pod -> KubeObjects.labels(pod).has("selvedge.io/placement"))
-                        .filter(pod ->
-                                KubeObjects.isTrue(pod, "Ready") && !KubeObjects.isTerminating(pod))
-                        .map(pod -> pod.at("/spec/nodeName").asText())
-                        .collect(Collectors.toSet());
-        var waiting = new ArrayList<String>();
-        var excluded = new ArrayList<String>();
-        int healthy = 0;
-        for (var node : facts.nodes()) {
-            var name = KubeObjects.name(node);
-            if (!hasRole(node)) {
-                continue;
+    boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
+  /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
+  static InstallProgress of(KubernetesClusterFacts facts) {
+    var fabric = facts.fabric();
+    var notes = new ArrayList<>(operatorNotes(facts));
+    var obstacles = obstacles(facts);
+    var ready =
+        facts.all("Pod").stream()
+            .filter(pod -> KubeObjects.labels(pod).has("selvedge.io/placement"))
+            .filter(pod -> KubeObjects.isTrue(pod, "Ready") && !KubeObjects.isTerminating(pod))
+            .map(pod -> pod.at("/spec/nodeName").asText())
+            .collect(Collectors.toSet());
+    var waiting = new ArrayList<String>();
+    var excluded = new ArrayList<String>();
+    int healthy = 0;
+    for (var node : facts.nodes()) {
+      var name = KubeObjects.name(node);
+      if (!hasRole(node)) {
+        continue;
+      }
+      if (PreflightChecks.isOffline(node) || PreflightChecks.isAwaitingMigration(node)) {
+        excluded.add(name);
+      } else if (ready.contains(name)) {
+        healthy++;
+      } else {
+        waiting.add(name);
+      }
+    }
+    if (!excluded.isEmpty()) {
+      notes.add(
+          "these nodes are offline or still managed by FabEdge, and were not awaited: "
+              + KubernetesClusterFacts.summarize(excluded));
+    }
+    var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
+    var rollout = rolloutStatus(facts);
+    String step;
+    if (!facts.hasFabricRun()) {
+      step = "waiting for the authority to start";
+    } else if (rollout.phase() != RolloutPhase.COMPLETE) {
+      step = rollout.message();
+    } else if (!waiting.isEmpty() || healthy == 0) {
+      step = count + "; waiting for " + KubernetesClusterFacts.summarize(waiting);
+    } else if (excluded.isEmpty() && !KubeObjects.isTrue(fabric, "Healthy")) {
+      // The condition calls a new node offline until the node answers the authority's
+      // queries.
+      step = count + "; waiting for the authority to confirm the tunnels";
+      notes.addFirst("the Fabric is not healthy: " + message(fabric, "Healthy"));
+    } else if (isJoining(fabric)) {
+      step = "waiting to join the host cluster; " + message(fabric, "Joined");
+    } else {
+
+      return new InstallProgress(true, count, List.of(), notes);
+    }
+    if (KubeObjects.condition(fabric, "Accepted").path("status").asText().equals("False")) {
+      obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
+    }
+    return new InstallProgress(false, step, obstacles, notes);
+  }
+
+  record RolloutStatus(RolloutPhase phase, String message) {}
+
+  /** Returns the state of the rolling update, or the reason why the operator reports none. */
+  static RolloutStatus rolloutStatus(KubernetesClusterFacts facts) {
+    for (var object : facts.all("Pod")) {
+      var pod = AgentPod.of(object);
+      if (pod.component().equals("cloud")
+          && pod.phase() == AgentPod.Phase.WAITING
+          && !pod.failure().isEmpty()
+          && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
+        return new RolloutStatus(
+            RolloutPhase.UPDATING,
+            "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
+                .formatted(pod.failure(), pod.name()));
+      }
+    }
+    var operator = facts.named("ConfigMap", "operator").path("data");
+    var generations =
+        facts.fabric().at("/metadata/generation").asLong()
+            + "/"
+            + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
+    return operator.path("observed").asText().equals(generations)
+        ? new RolloutStatus(
+            RolloutPhase.valueOf(operator.path("phase").asText("UPDATING")),
+            operator.path("state").asText())
+        : new RolloutStatus(
+            RolloutPhase.UPDATING, "waiting for the operator to observe the release");
+  }
+
+  static List<String> operatorNotes(KubernetesClusterFacts facts) {
+    return facts.named("ConfigMap", "operator").at("/data/notes").asText().lines().toList();
+  }
+
+  /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
+  static InstallProgress ofCleanup(KubernetesClusterFacts facts) {
+    var set = facts.named("DaemonSet", "uninstall");
+    var generation = KubeObjects.annotation(set, "deprecated.daemonset.template.generation");
+    var clean =
+        facts.all("Pod").stream()
+            .filter(
+                pod -> pod.at("/metadata/ownerReferences/0/uid").equals(set.at("/metadata/uid")))
+            .filter(pod -> KubeObjects.label(pod, "pod-template-generation").equals(generation))
+            .filter(pod -> KubeObjects.isTrue(pod, "Ready"))
+            .map(pod -> pod.at("/spec/nodeName").asText())
+            .collect(Collectors.toSet());
+    var waiting = new ArrayList<String>();
+    var offline = new ArrayList<String>();
+    for (var node : facts.nodes()) {
+      if (!clean.contains(KubeObjects.name(node)) && !PreflightChecks.isAwaitingMigration(node)) {
+        (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeObjects.name(node));
+      }
+    }
+    var note =
+        "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: "
+            + KubernetesClusterFacts.summarize(offline);
+    return new InstallProgress(
+        waiting.isEmpty(),
+        "%d of %d hosts are clean; waiting for %s"
+            .formatted(
+                clean.size(),
+                clean.size() + waiting.size(),
+                KubernetesClusterFacts.summarize(waiting)),
+        obstacles(facts),
+        offline.isEmpty() ? List.of() : List.of(note));
+  }
+
+  private static boolean isJoining(JsonNode fabric) {
+    return !KubeObjects.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
+        && !KubeObjects.isTrue(fabric, "Joined")
+        && !List.of("Left", "Removed")
+            .contains(KubeObjects.condition(fabric, "Joined").path("reason").asText());
+  }
+
+  private static boolean hasRole(JsonNode node) {
+    return Stream.of(
+            NodeManifestParser.EDGE,
+            NodeManifestParser.CLOUD_AGENT,
+            NodeManifestParser.AUTHORITY,
+            IntentAssembler.CONNECTOR_LABEL)
+        .anyMatch(KubeObjects.labels(node)::has);
+  }
+
+  private static String message(JsonNode object, String conditionType) {
+    return KubeObjects.condition(object, conditionType).path("message").asText("no status yet");
+  }
+
+  /** Returns the pods that cannot be created, scheduled or started. */
+  static List<String> obstacles(KubernetesClusterFacts facts) {
+    var obstacles = new ArrayList<String>();
+    // A pod that is being deleted blocks the host port of its successor for a short time.
+    var settling =
+        facts.all("Pod").stream()
+            .map(AgentPod::of)
+            .filter(pod -> pod.phase() == AgentPod.Phase.DELETED)
+            .map(AgentPod::node)
+            .collect(Collectors.toSet());
+    for (var object : facts.all("Pod")) {
+      var pod = AgentPod.of(object);
+      if (PreflightChecks.isOffline(facts.named("Node", pod.node()))
+          || pod.phase() == AgentPod.Phase.DELETED
+          || (pod.phase() == AgentPod.Phase.UNPLACED && settling.contains(pod.node()))) {
+        continue;
+      }
+      var subject = "pod %s on %s".formatted(pod.name(), pod.node());
+      if (KubeObjects.condition(object, "PodScheduled")
+          .path("reason")
+          .asText()
+          .equals("Unschedulable")) {
+        obstacles.add(
+            "%s cannot be scheduled: %s".formatted(subject, message(object, "PodScheduled")));
+      } else if (!unavailableImage(object).isEmpty()) {
+        obstacles.add(
+            ("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
+                    + " see 'kubectl -n selvedge describe pod %s'")
+                .formatted(subject, unavailableImage(object), pod.name()));
+      } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING) {
+        obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
+      }
+    }
+    var reported = new HashSet<String>();
+    for (var event : facts.all("Event").reversed()) {
+      var set = facts.named("DaemonSet", event.at("/involvedObject/name").asText());
+      if (set.at("/metadata/uid").equals(event.at("/involvedObject/uid"))
+          && set.at("/status/currentNumberScheduled").asInt()
+              < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
+          && reported.add(KubeObjects.name(set))) {
+        obstacles.add(
+            "DaemonSet %s cannot create its pods: %s"
+                .formatted(KubeObjects.name(set), event.path("message").asText()));
+      }
+    }
+    return obstacles;
+  }
+
+  /** Returns whether the release has never run, because its images cannot be pulled. */
+  static boolean hasNeverStarted(KubernetesClusterFacts facts) {
+    return !facts.hasFabricRun()
+        && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
+  }
+
+  /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */
+  private static String unavailableImage(JsonNode pod) {
+    for (var kind : List.of("initContainer", "container")) {
+      for (var status : pod.at("/status/" + kind + "Statuses")) {
+        if (status
+            .at("/state/waiting/reason")
+            .asText()
+            .matches("(ErrImage|ImagePull|InvalidImage).*")) {
+          for (var container : pod.at("/spec/" + kind + "s")) {
+            if (container.path("name").equals(status.path("name"))) {
+              return container.path("image").asText();
             }
-            if (PreflightChecks.isOffline(node) || PreflightChecks.isAwaitingMigration(node)) {
-                excluded.add(name);
-            } else if (ready.contains(name)) {
-                healthy++;
-            } else {
-                waiting.add(name);
-            }
+          }
         }
-        if (!excluded.isEmpty()) {
-            notes.add(
-                    "these nodes are offline or still managed by FabEdge, and were not awaited: "
-                            + KubernetesClusterFacts.summarize(excluded));
-        }
-        var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
-        var rollout = rolloutStatus(facts);
-        String step;
-        if (!facts.hasFabricRun()) {
-            step = "waiting for the authority to start";
-        } else if (rollout.phase() != RolloutPhase.COMPLETE) {
-            step = rollout.message();
-        } else if (!waiting.isEmpty() || healthy == 0) {
-            step = count + "; waiting for " + KubernetesClusterFacts.summarize(waiting);
-        } else if (excluded.isEmpty() && !KubeObjects.isTrue(fabric, "Healthy")) {
-            // The condition calls a new node offline until the node answers the authority's
-            // queries.
-            step = count + "; waiting for the authority to confirm the tunnels";
-            notes.addFirst("the Fabric is not healthy: " + message(fabric, "Healthy"));
-        } else if (isJoining(fabric)) {
-            step = "waiting to join the host cluster; " + message(fabric, "Joined");
-        } else {
-
-            return new InstallProgress(true, count, List.of(), notes);
-        }
-        if (KubeObjects.condition(fabric, "Accepted").path("status").asText().equals("False")) {
-            obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
-        }
-        return new InstallProgress(false, step, obstacles, notes);
+      }
     }
+    return "";
+  }
 
-    record RolloutStatus(RolloutPhase phase, String message) {}
-
-    /** Returns the state of the rolling update, or the reason why the operator reports none. */
-    static RolloutStatus rolloutStatus(KubernetesClusterFacts facts) {
-        for (var object : facts.all("Pod")) {
-            var pod = AgentPod.of(object);
-            if (pod.component().equals("cloud")
-                    && pod.phase() == AgentPod.Phase.WAITING
-                    && !pod.failure().isEmpty()
-                    && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
-                return new RolloutStatus(
-                        RolloutPhase.UPDATING,
-                        "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
-                                .formatted(pod.failure(), pod.name()));
-            }
-        }
-        var operator = facts.named("ConfigMap", "operator").path("data");
-        var generations =
-                facts.fabric().at("/metadata/generation").asLong()
-                        + "/"
-                        + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
-        return operator.path("observed").asText().equals(generations)
-                ? new RolloutStatus(
-                        RolloutPhase.valueOf(operator.path("phase").asText("UPDATING")),
-                        operator.path("state").asText())
-                : new RolloutStatus(
-                        RolloutPhase.UPDATING, "waiting for the operator to observe the release");
-    }
-
-    static List<String> operatorNotes(KubernetesClusterFacts facts) {
-        return facts.named("ConfigMap", "operator").at("/data/notes").asText().lines().toList();
-    }
-
-    /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
-    static InstallProgress ofCleanup(KubernetesClusterFacts facts) {
-        var set = facts.named("DaemonSet", "uninstall");
-        var generation = KubeObjects.annotation(set, "deprecated.daemonset.template.generation");
-        var clean =
-                facts.all("Pod").stream()
-                        .filter(pod ->
-                                pod.at("/metadata/ownerReferences/0/uid")
-                                        .equals(set.at("/metadata/uid")))
-                        .filter(pod ->
-                                KubeObjects.label(pod, "pod-template-generation")
-                                        .equals(generation))
-                        .filter(pod -> KubeObjects.isTrue(pod, "Ready"))
-                        .map(pod -> pod.at("/spec/nodeName").asText())
-                        .collect(Collectors.toSet());
-        var waiting = new ArrayList<String>();
-        var offline = new ArrayList<String>();
-        for (var node : facts.nodes()) {
-            if (!clean.contains(KubeObjects.name(node))
-                    && !PreflightChecks.isAwaitingMigration(node)) {
-                (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeObjects.name(node));
-            }
-        }
-        var note =
-                "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: "
-                        + KubernetesClusterFacts.summarize(offline);
-        return new InstallProgress(
-                waiting.isEmpty(),
-                "%d of %d hosts are clean; waiting for %s"
-                        .formatted(
-                                clean.size(),
-                                clean.size() + waiting.size(),
-                                KubernetesClusterFacts.summarize(waiting)),
-                obstacles(facts),
-                offline.isEmpty() ? List.of() : List.of(note));
-    }
-
-    private static boolean isJoining(JsonNode fabric) {
-        return !KubeObjects.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
-                && !KubeObjects.isTrue(fabric, "Joined")
-                && !List.of("Left", "Removed")
-                        .contains(KubeObjects.condition(fabric, "Joined").path("reason").asText());
-    }
-
-    private static boolean hasRole(JsonNode node) {
-        return Stream.of(
-                        NodeManifestParser.EDGE,
-                        NodeManifestParser.CLOUD_AGENT,
-                        NodeManifestParser.AUTHORITY,
-                        IntentAssembler.CONNECTOR_LABEL)
-                .anyMatch(KubeObjects.labels(node)::has);
-    }
-
-    private static String message(JsonNode object, String conditionType) {
-        return KubeObjects.condition(object, conditionType).path("message").asText("no status yet");
-    }
-
-    /** Returns the pods that cannot be created, scheduled or started. */
-    static List<String> obstacles(KubernetesClusterFacts facts) {
-        var obstacles = new ArrayList<String>();
-        // A pod that is being deleted blocks the host port of its successor for a short time.
-        var settling =
-                facts.all("Pod").stream()
-                        .map(AgentPod::of)
-                        .filter(pod -> pod.phase() == AgentPod.Phase.DELETED)
-                        .map(AgentPod::node)
-                        .collect(Collectors.toSet());
-        for (var object : facts.all("Pod")) {
-            var pod = AgentPod.of(object);
-            if (PreflightChecks.isOffline(facts.named("Node", pod.node()))
-                    || pod.phase() == AgentPod.Phase.DELETED
-                    || (pod.phase() == AgentPod.Phase.UNPLACED && settling.contains(pod.node()))) {
-                continue;
-            }
-            var subject = "pod %s on %s".formatted(pod.name(), pod.node());
-            if (KubeObjects.condition(object, "PodScheduled")
-                    .path("reason")
-                    .asText()
-                    .equals("Unschedulable")) {
-                obstacles.add(
-                        "%s cannot be scheduled: %s"
-                                .formatted(subject, message(object, "PodScheduled")));
-            } else if (!unavailableImage(object).isEmpty()) {
-                obstacles.add(
-                        ("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
-                                        + " see 'kubectl -n selvedge describe pod %s'")
-                                .formatted(subject, unavailableImage(object), pod.name()));
-            } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING) {
-                obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
-            }
-        }
-        var reported = new HashSet<String>();
-        for (var event : facts.all("Event").reversed()) {
-            var set = facts.named("DaemonSet", event.at("/involvedObject/name").asText());
-            if (set.at("/metadata/uid").equals(event.at("/involvedObject/uid"))
-                    && set.at("/status/currentNumberScheduled").asInt()
-                            < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
-                    && reported.add(KubeObjects.name(set))) {
-                obstacles.add(
-                        "DaemonSet %s cannot create its pods: %s"
-                                .formatted(KubeObjects.name(set), event.path("message").asText()));
-            }
-        }
-        return obstacles;
-    }
-
-    /** Returns whether the release has never run, because its images cannot be pulled. */
-    static boolean hasNeverStarted(KubernetesClusterFacts facts) {
-        return !facts.hasFabricRun()
-                && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
-    }
-
-    /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */
-    private static String unavailableImage(JsonNode pod) {
-        for (var kind : List.of("initContainer", "container")) {
-            for (var status : pod.at("/status/" + kind + "Statuses")) {
-                if (status.at("/state/waiting/reason")
-                        .asText()
-                        .matches("(ErrImage|ImagePull|InvalidImage).*")) {
-                    for (var container : pod.at("/spec/" + kind + "s")) {
-                        if (container.path("name").equals(status.path("name"))) {
-                            return container.path("image").asText();
-                        }
-                    }
-                }
-            }
-        }
-        return "";
-    }
-
-    /**
-     * Returns the pods of the authority that fail with an outdated template. The operator cannot
-     * replace such a pod, because the operator runs in it.
-     */
-    static List<String> failingOutdatedPods(KubernetesClusterFacts facts) {
-        var hash =
-                facts.named("DaemonSet", "cloud")
-                        .at("/spec/template/metadata/annotations")
-                        .path("selvedge.io/hash")
-                        .asText();
-        return facts.all("Pod").stream()
-                .map(AgentPod::of)
-                .filter(pod ->
-                        pod.component().equals("cloud")
-                                && !hash.isEmpty()
-                                && !pod.hash().equals(hash))
-                .filter(pod ->
-                        pod.phase() == AgentPod.Phase.UNPLACED
-                                || (pod.phase() == AgentPod.Phase.WAITING
-                                        && !pod.failure().isEmpty())
-                                || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
-                .map(AgentPod::name)
-                .toList();
-    }
+  /**
+   * Returns the pods of the authority that fail with an outdated template. The operator cannot
+   * replace such a pod, because the operator runs in it.
+   */
+  static List<String> failingOutdatedPods(KubernetesClusterFacts facts) {
+    var hash =
+        facts
+            .named("DaemonSet", "cloud")
+            .at("/spec/template/metadata/annotations")
+            .path("selvedge.io/hash")
+            .asText();
+    return facts.all("Pod").stream()
+        .map(AgentPod::of)
+        .filter(
+            pod -> pod.component().equals("cloud") && !hash.isEmpty() && !pod.hash().equals(hash))
+        .filter(pod ->
+            pod.phase() == AgentPod.Phase.UNPLACED
+                || (pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty())
+                || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
+        .map(AgentPod::name)
+        .toList();
+  }
 }

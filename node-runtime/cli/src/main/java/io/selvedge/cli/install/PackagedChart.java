@@ -18,61 +18,60 @@ import java.util.TreeSet;
 
 /** The Helm chart that the build copies into the CLI's resources. */
 final class PackagedChart {
-    private static final String ROOT = "io/selvedge/cli/install/chart/";
+  private static final String ROOT = "io/selvedge/cli/install/chart/";
 
-    private final SortedSet<String> files = new TreeSet<>();
+  private final SortedSet<String> files = new TreeSet<>();
 
-    PackagedChart() throws IOException {
-        var url = resource("Chart.yaml");
-        if (url.openConnection() instanceof JarURLConnection connection) {
-            connection.setUseCaches(false);
-            try (var jar = connection.getJarFile()) {
-                jar.stream()
-                        .filter(entry -> !entry.isDirectory() && entry.getName().startsWith(ROOT))
-                        .forEach(entry -> files.add(entry.getName().substring(ROOT.length())));
-            }
-        } else {
-            var directory = Objects.requireNonNull(Path.of(URI.create(url.toString())).getParent());
-            try (var all = Files.walk(directory)) {
-                all.filter(Files::isRegularFile)
-                        .forEach(file -> files.add(directory.relativize(file).toString()));
-            }
-        }
+  PackagedChart() throws IOException {
+    var url = resource("Chart.yaml");
+    if (url.openConnection() instanceof JarURLConnection connection) {
+      connection.setUseCaches(false);
+      try (var jar = connection.getJarFile()) {
+        jar.stream()
+            .filter(entry -> !entry.isDirectory() && entry.getName().startsWith(ROOT))
+            .forEach(entry -> files.add(entry.getName().substring(ROOT.length())));
+      }
+    } else {
+      var directory = Objects.requireNonNull(Path.of(URI.create(url.toString())).getParent());
+      try (var all = Files.walk(directory)) {
+        all.filter(Files::isRegularFile)
+            .forEach(file -> files.add(directory.relativize(file).toString()));
+      }
     }
+  }
 
-    String appVersion() {
-        return document("Chart.yaml").path("appVersion").asText();
-    }
+  String appVersion() {
+    return document("Chart.yaml").path("appVersion").asText();
+  }
 
-    List<JsonNode> crds() {
-        return files.stream()
-                .filter(file -> file.startsWith("crds/"))
-                .map(PackagedChart::document)
-                .toList();
-    }
+  List<JsonNode> crds() {
+    return files.stream()
+        .filter(file -> file.startsWith("crds/"))
+        .map(PackagedChart::document)
+        .toList();
+  }
 
-    /** Parses a YAML file of the chart, such as {@code frameworks/kubeedge.yaml}. */
-    static JsonNode document(String file) {
-        try (var in = resource(file).openStream()) {
-            return ChartValues.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+  /** Parses a YAML file of the chart, such as {@code frameworks/kubeedge.yaml}. */
+  static JsonNode document(String file) {
+    try (var in = resource(file).openStream()) {
+      return ChartValues.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
+  }
 
-    void extractTo(Path directory) throws IOException {
-        for (var file : files) {
-            var target = directory.resolve(file);
-            Files.createDirectories(Objects.requireNonNull(target.getParent()));
-            try (var in = resource(file).openStream()) {
-                Files.copy(in, target);
-            }
-        }
+  void extractTo(Path directory) throws IOException {
+    for (var file : files) {
+      var target = directory.resolve(file);
+      Files.createDirectories(Objects.requireNonNull(target.getParent()));
+      try (var in = resource(file).openStream()) {
+        Files.copy(in, target);
+      }
     }
+  }
 
-    private static URL resource(String file) {
-        return Objects.requireNonNull(
-                PackagedChart.class.getResource("/" + ROOT + file),
-                "the CLI was built without " + file);
-    }
+  private static URL resource(String file) {
+    return Objects.requireNonNull(
+        PackagedChart.class.getResource("/" + ROOT + file), "the CLI was built without " + file);
+  }
 }

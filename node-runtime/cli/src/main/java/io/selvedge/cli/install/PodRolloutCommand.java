@@ -13,28 +13,28 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code selvedge rollout}, which follows the rolling update of Selvedge's pods. */
 @Command(
-        name = "rollout",
-        description = {
-            "Wait until every reachable node in a Kubernetes cluster is up to date.",
-            "If the authority's pod fails and is outdated, the command deletes it, because the"
-                    + " operator runs in that pod and cannot replace it."
-        },
-        footer = {"  selvedge rollout", "  selvedge rollout --timeout 10m"})
+    name = "rollout",
+    description = {
+      "Wait until every reachable node in a Kubernetes cluster is up to date.",
+      "If the authority's pod fails and is outdated, the command deletes it, because the"
+          + " operator runs in that pod and cannot replace it."
+    },
+    footer = {"  selvedge rollout", "  selvedge rollout --timeout 10m"})
 public final class PodRolloutCommand extends CliCommand {
-    @Mixin private KubernetesOptions cluster;
+  @Mixin private KubernetesOptions cluster;
 
-    @Mixin private TimeoutOption timeout;
+  @Mixin private TimeoutOption timeout;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        var options = new HelmReleaseOptions();
-        options.kubernetes = cluster;
-        options.timeout = timeout;
-        try (var session = new HelmReleaseSteps(options, err())) {
-            var _ = new AgentPodClient(session.cluster().client()).fabric();
-            var progress = session.awaitRollout();
-            CommandResultPrinter.print(out(), progress.summary(), progress.notes());
-        }
-        return ExitCode.DONE.code();
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var options = new HelmReleaseOptions();
+    options.kubernetes = cluster;
+    options.timeout = timeout;
+    try (var session = new HelmReleaseSteps(options, err())) {
+      var _ = new AgentPodClient(session.cluster().client()).fabric();
+      var progress = session.awaitRollout();
+      CommandResultPrinter.print(out(), progress.summary(), progress.notes());
     }
+    return ExitCode.DONE.code();
+  }
 }

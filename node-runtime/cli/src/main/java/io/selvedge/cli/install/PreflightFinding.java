@@ -9,23 +9,23 @@ package io.selvedge.cli.install;
  * @param fix the action that resolves the finding; empty if the check passed
  */
 record PreflightFinding(Outcome outcome, String check, String message, String fix) {
-    /** The effect of a finding. Only {@link #FAILED} stops the installation. */
-    enum Outcome {
-        PASSED("ok"),
-        UNCHECKED("not checked"),
-        WARNING("warning"),
-        FAILED("FAILED");
+  /** The effect of a finding. Only {@link #FAILED} stops the installation. */
+  enum Outcome {
+    PASSED("ok"),
+    UNCHECKED("not checked"),
+    WARNING("warning"),
+    FAILED("FAILED");
 
-        private final String label;
+    private final String label;
 
-        Outcome(String label) {
-            this.label = label;
-        }
+    Outcome(String label) {
+      this.label = label;
     }
+  }
 
-    String text() {
-        var prefix = outcome == Outcome.UNCHECKED ? "if necessary: " : "fix: ";
-        return "  %-11s  %s: %s".formatted(outcome.label, check, message)
-                + (fix.isEmpty() ? "" : "\n" + " ".repeat(15) + prefix + fix);
-    }
+  String text() {
+    var prefix = outcome == Outcome.UNCHECKED ? "if necessary: " : "fix: ";
+    return "  %-11s  %s: %s".formatted(outcome.label, check, message)
+        + (fix.isEmpty() ? "" : "\n" + " ".repeat(15) + prefix + fix);
+  }
 }

@@ -13,43 +13,41 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code selvedge rollback}, which restores a revision of the Helm release. */
 @Command(
-        name = "rollback",
-        description = "Undo the last upgrade in a Kubernetes cluster, and wait for the nodes.",
-        footer = {"  selvedge rollback", "  selvedge rollback 3 --dry-run"})
+    name = "rollback",
+    description = "Undo the last upgrade in a Kubernetes cluster, and wait for the nodes.",
+    footer = {"  selvedge rollback", "  selvedge rollback 3 --dry-run"})
 public final class RollbackCommand extends CliCommand {
-    @Mixin private HelmReleaseOptions options;
+  @Mixin private HelmReleaseOptions options;
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "REVISION",
-            description = "Helm revision to restore (default: the one before the last upgrade).")
-    private @Nullable Integer revision;
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "REVISION",
+      description = "Helm revision to restore (default: the one before the last upgrade).")
+  private @Nullable Integer revision;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
+  @Override
+  public Integer call() throws IOException, InterruptedException {
 
-        try (var session = new HelmReleaseSteps(options, err())) {
-            var release = session.readRelease();
-            var operator =
-                    session.cluster()
-                            .get(InstallKubernetesClient.NAMESPACED + "configmaps/operator");
-            var target =
-                    release.rollbackTarget(
-                            revision, RolloutState.read(operator.path("data")).provenImage());
-            var change =
-                    "rollback to Helm revision %d (%s)"
-                            .formatted(target.number(), target.agentImage());
-            if (options.dryRun.isSet()) {
-                return options.dryRun.report(out(), "would start the " + change);
-            }
-            if (target.equals(release.revisions().getLast())) {
-                session.print(
-                        "Helm is already at this revision; to restore another one, run 'selvedge rollback REVISION'");
-            } else {
-                session.rollBack(target.number());
-            }
-            session.finishRollout(out(), change);
-        }
-        return ExitCode.DONE.code();
+    try (var session = new HelmReleaseSteps(options, err())) {
+      var release = session.readRelease();
+      var operator =
+          session.cluster().get(InstallKubernetesClient.NAMESPACED + "configmaps/operator");
+      var target =
+          release.rollbackTarget(revision, RolloutState.read(operator.path("data")).provenImage());
+      var change =
+          "rollback to Helm revision %d (%s)".formatted(target.number(), target.agentImage());
+      if (options.dryRun.isSet()) {
+        return options.dryRun.report(out(), "would start the " + change);
+      }
+      if (target.equals(release.revisions().getLast())) {
+        session.print(
+            "Helm is already at this revision; to restore another one, run 'selvedge rollback"
+                + " REVISION'");
+      } else {
+        session.rollBack(target.number());
+      }
+      session.finishRollout(out(), change);
     }
+    return ExitCode.DONE.code();
+  }
 }

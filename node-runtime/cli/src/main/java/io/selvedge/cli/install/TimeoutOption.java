@@ -9,27 +9,26 @@ import picocli.CommandLine.Option;
 
 /** A picocli mixin that limits the time for which a command waits for Helm and for nodes. */
 final class TimeoutOption {
-    /** The limit for a single step if the command has no limit. */
-    private static final Duration STEP = Duration.ofMinutes(5);
+  /** The limit for a single step if the command has no limit. */
+  private static final Duration STEP = Duration.ofMinutes(5);
 
-    private final long start = System.nanoTime();
+  private final long start = System.nanoTime();
 
-    @Option(
-            names = "--timeout",
-            paramLabel = "TIME",
-            converter = DurationArgument.TimeoutConverter.class,
-            description =
-                    "Exit with 1 after this time in total (default: after 5m without progress).")
-    @Nullable Duration total;
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = DurationArgument.TimeoutConverter.class,
+      description = "Exit with 1 after this time in total (default: after 5m without progress).")
+  @Nullable Duration total;
 
-    /** Returns the time for which the next step may wait, which can be negative. */
-    Duration remaining() {
-        return total == null ? STEP : total.minusNanos(System.nanoTime() - start);
-    }
+  /** Returns the time for which the next step may wait, which can be negative. */
+  Duration remaining() {
+    return total == null ? STEP : total.minusNanos(System.nanoTime() - start);
+  }
 
-    String describeExpiry() {
-        return total == null
-                ? "no progress for 5 minutes"
-                : "timed out after %d s".formatted(total.toSeconds());
-    }
+  String describeExpiry() {
+    return total == null
+        ? "no progress for 5 minutes"
+        : "timed out after %d s".formatted(total.toSeconds());
+  }
 }

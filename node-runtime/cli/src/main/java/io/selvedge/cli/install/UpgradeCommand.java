@@ -11,45 +11,44 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code selvedge upgrade}, which upgrades the Helm release and retains its values. */
 @Command(
-        name = "upgrade",
-        description = {
-            "Upgrade Selvedge in a Kubernetes cluster to the version of this program.",
-            "Retains the Helm values, applies the CRDs, runs Helm and waits until every reachable node is updated."
-                    + " With --dry-run, prints the Helm values."
-        },
-        footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
+    name = "upgrade",
+    description = {
+      "Upgrade Selvedge in a Kubernetes cluster to the version of this program.",
+      "Retains the Helm values, applies the CRDs, runs Helm and waits until every reachable node is"
+          + " updated. With --dry-run, prints the Helm values."
+    },
+    footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
 public final class UpgradeCommand extends CliCommand {
-    @Mixin private HelmValueOptions given;
+  @Mixin private HelmValueOptions given;
 
-    @Mixin private HelmReleaseOptions options;
+  @Mixin private HelmReleaseOptions options;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
+  @Override
+  public Integer call() throws IOException, InterruptedException {
 
-        try (var session = new HelmReleaseSteps(options, err())) {
-            var release = session.readRelease();
-            var installed = release.requireDeployed();
-            var facts = session.cluster().readFacts();
-            var values = session.values(release, given);
-            HelmReleaseSteps.requireNoProblems(HelmValueDetector.rejectedChanges(facts, values));
-            var failed =
-                    session.report(
-                            PreflightChecks.checkTools(facts, session.probe(List.of())), given);
-            var version = session.chart().appVersion();
-            if (options.dryRun.isSet()) {
-                out().print(values.toYaml());
-                out().flush();
-                HelmReleaseSteps.requirePassed(failed);
-                return options.dryRun.report(
-                        err(),
-                        "would apply the CRDs and upgrade from %s to %s"
-                                .formatted(installed.appVersion(), version));
-            }
-            HelmReleaseSteps.requirePassed(failed);
-            session.helm().validate(session.chart(), values.tree(), facts.version());
-            session.deploy(values);
-            session.finishRollout(out(), "upgrade to " + version);
-        }
-        return ExitCode.DONE.code();
+    try (var session = new HelmReleaseSteps(options, err())) {
+      var release = session.readRelease();
+      var installed = release.requireDeployed();
+      var facts = session.cluster().readFacts();
+      var values = session.values(release, given);
+      HelmReleaseSteps.requireNoProblems(HelmValueDetector.rejectedChanges(facts, values));
+      var failed =
+          session.report(PreflightChecks.checkTools(facts, session.probe(List.of())), given);
+      var version = session.chart().appVersion();
+      if (options.dryRun.isSet()) {
+        out().print(values.toYaml());
+        out().flush();
+        HelmReleaseSteps.requirePassed(failed);
+        return options.dryRun.report(
+            err(),
+            "would apply the CRDs and upgrade from %s to %s"
+                .formatted(installed.appVersion(), version));
+      }
+      HelmReleaseSteps.requirePassed(failed);
+      session.helm().validate(session.chart(), values.tree(), facts.version());
+      session.deploy(values);
+      session.finishRollout(out(), "upgrade to " + version);
     }
+    return ExitCode.DONE.code();
+  }
 }

@@ -17,91 +17,77 @@ import org.junit.jupiter.api.Test;
 import org.xml.sax.InputSource;
 
 class ConnectivityReportFormatterTest {
-    private static final CheckResult PASSED =
-            new CheckResult(
-                    ConnectivityTestKind.POD,
-                    PathKind.LAN,
-                    "e1",
-                    "e2",
-                    "TCP (IPv4)",
-                    Outcome.PASSED,
-                    "");
-    private static final CheckResult FAILED =
-            new CheckResult(
-                    ConnectivityTestKind.MTU,
-                    PathKind.LAN,
-                    "e1",
-                    "e2",
-                    "bulk transfer",
-                    Outcome.FAILED,
-                    "<a & \"b\">\033[2J");
-    private static final CheckResult SKIPPED =
-            new CheckResult(
-                    ConnectivityTestKind.POD,
-                    PathKind.RELAYED,
-                    "",
-                    "",
-                    "",
-                    Outcome.SKIPPED,
-                    "no relay");
+  private static final CheckResult PASSED =
+      new CheckResult(
+          ConnectivityTestKind.POD, PathKind.LAN, "e1", "e2", "TCP (IPv4)", Outcome.PASSED, "");
+  private static final CheckResult FAILED =
+      new CheckResult(
+          ConnectivityTestKind.MTU,
+          PathKind.LAN,
+          "e1",
+          "e2",
+          "bulk transfer",
+          Outcome.FAILED,
+          "<a & \"b\">\033[2J");
+  private static final CheckResult SKIPPED =
+      new CheckResult(
+          ConnectivityTestKind.POD, PathKind.RELAYED, "", "", "", Outcome.SKIPPED, "no relay");
 
-    private static ConnectivityReportFormatter report(CheckResult... results) {
-        return new ConnectivityReportFormatter(
-                List.of(results),
-                Map.of("e9", "it is cordoned"),
-                "selvedge --context a",
-                Duration.ofSeconds(7));
-    }
+  private static ConnectivityReportFormatter report(CheckResult... results) {
+    return new ConnectivityReportFormatter(
+        List.of(results),
+        Map.of("e9", "it is cordoned"),
+        "selvedge --context a",
+        Duration.ofSeconds(7));
+  }
 
-    @Test
-    void passesOnlyIfACheckPassedAndNoneFailed() {
-        assertThat(report(PASSED, SKIPPED).passed()).isTrue();
-        assertThat(report(PASSED, FAILED).passed()).isFalse();
-        assertThat(report(SKIPPED).passed()).isFalse();
-    }
+  @Test
+  void passesOnlyIfACheckPassedAndNoneFailed() {
+    assertThat(report(PASSED, SKIPPED).passed()).isTrue();
+    assertThat(report(PASSED, FAILED).passed()).isFalse();
+    assertThat(report(SKIPPED).passed()).isFalse();
+  }
 
-    @Test
-    void textNamesFailuresWithTheNextCommand() {
-        assertThat(report(PASSED, FAILED, SKIPPED).text())
-                .isEqualTo(
-                        """
-                        PATH  FROM  TO  POD     MTU
-                        lan   e1    e2  passed  FAILED
+  @Test
+  void textNamesFailuresWithTheNextCommand() {
+    assertThat(report(PASSED, FAILED, SKIPPED).text())
+        .isEqualTo(
+            """
+            PATH  FROM  TO  POD     MTU
+            lan   e1    e2  passed  FAILED
 
-                        skipped relayed: no relay
-                        skipped the node e9: it is cordoned
+            skipped relayed: no relay
+            skipped the node e9: it is cordoned
 
-                        ! e1 to e2 (lan):
-                          - mtu: bulk transfer: <a & "b"> [2J
-                          to find the cause, run: selvedge --context a why-not e1 e2
+            ! e1 to e2 (lan):
+              - mtu: bulk transfer: <a & "b"> [2J
+              to find the cause, run: selvedge --context a why-not e1 e2
 
-                        1 checks passed, 1 failed and 1 were skipped in 7 s
-                        """);
-    }
+            1 checks passed, 1 failed and 1 were skipped in 7 s
+            """);
+  }
 
-    @Test
-    void junitIsWellFormedWithHostileMessages() throws Exception {
-        var xml =
-                DocumentBuilderFactory.newInstance()
-                        .newDocumentBuilder()
-                        .parse(
-                                new InputSource(
-                                        new StringReader(report(PASSED, FAILED, SKIPPED).junit())));
+  @Test
+  void junitIsWellFormedWithHostileMessages() throws Exception {
+    var xml =
+        DocumentBuilderFactory.newInstance()
+            .newDocumentBuilder()
+            .parse(new InputSource(new StringReader(report(PASSED, FAILED, SKIPPED).junit())));
 
-        assertThat(xml.getElementsByTagName("testcase").getLength()).isEqualTo(3);
-        assertThat(xml.getElementsByTagName("skipped").getLength()).isEqualTo(1);
-        var failure = xml.getElementsByTagName("failure").item(0);
-        assertThat(failure.getAttributes().getNamedItem("message").getNodeValue())
-                .isEqualTo(FAILED.message());
-        assertThat(failure.getTextContent()).endsWith("why-not e1 e2");
-    }
+    assertThat(xml.getElementsByTagName("testcase").getLength()).isEqualTo(3);
+    assertThat(xml.getElementsByTagName("skipped").getLength()).isEqualTo(1);
+    var failure = xml.getElementsByTagName("failure").item(0);
+    assertThat(failure.getAttributes().getNamedItem("message").getNodeValue())
+        .isEqualTo(FAILED.message());
+    assertThat(failure.getTextContent()).endsWith("why-not e1 e2");
+  }
 
-    @Test
-    void jsonMatchesTheSchema() {
-        var results = new ArrayList<>(ConnectivityPlannerTest.everyKind().plan().preview());
-        results.addAll(List.of(PASSED, FAILED));
-        var json = Json.pretty(report(results.toArray(CheckResult[]::new)).document());
+  @Test
+  void jsonMatchesTheSchema() {
+    var results = new ArrayList<>(ConnectivityPlannerTest.everyKind().plan().preview());
+    results.addAll(List.of(PASSED, FAILED));
+    var json = Json.pretty(report(results.toArray(CheckResult[]::new)).document());
 
-        assertThat(JsonSchemas.violations("connectivity.schema.json", json)).isEmpty();
-    }
+    assertThat(JsonSchemas.violations("connectivity.schema.json", json)).isEmpty();
+  }
 }

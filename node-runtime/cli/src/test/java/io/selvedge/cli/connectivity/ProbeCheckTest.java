@@ -16,89 +16,80 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class ProbeCheckTest {
-    private final List<ProbeCheck> checks =
-            ConnectivityPlannerTest.everyKind().plan().paths().stream()
-                    .flatMap(path -> ProbeCheck.of(path, ProbeCheckTest::server).stream())
-                    .toList();
+  private final List<ProbeCheck> checks =
+      ConnectivityPlannerTest.everyKind().plan().paths().stream()
+          .flatMap(path -> ProbeCheck.of(path, ProbeCheckTest::server).stream())
+          .toList();
 
-    private static ProbeCheck.EchoServer server(TestNode host) {
-        var name = host.name();
-        return new ProbeCheck.EchoServer(
-                "test",
-                name,
-                Map.of("IPv4", "pod4." + name, "IPv6", "pod6." + name),
-                Map.of("IPv4", "service4." + name));
-    }
+  private static ProbeCheck.EchoServer server(TestNode host) {
+    var name = host.name();
+    return new ProbeCheck.EchoServer(
+        "test",
+        name,
+        Map.of("IPv4", "pod4." + name, "IPv6", "pod6." + name),
+        Map.of("IPv4", "service4." + name));
+  }
 
-    private CheckResult evaluate(ProbeCheck check, Predicate<Probe> responds) {
-        var answers = new HashMap<Probe, ProbeCheck.ProbeResult>();
-        for (var probe : check.probes()) {
-            boolean ok = responds.test(probe) == (probe.expectation() == Expectation.OPEN);
-            answers.put(probe, new ProbeCheck.ProbeResult(ok, ""));
-        }
-        return check.evaluate(answers);
+  private CheckResult evaluate(ProbeCheck check, Predicate<Probe> responds) {
+    var answers = new HashMap<Probe, ProbeCheck.ProbeResult>();
+    for (var probe : check.probes()) {
+      boolean ok = responds.test(probe) == (probe.expectation() == Expectation.OPEN);
+      answers.put(probe, new ProbeCheck.ProbeResult(ok, ""));
     }
+    return check.evaluate(answers);
+  }
 
-    private static boolean isOpen(Probe probe) {
-        return probe.expectation() == Expectation.OPEN;
-    }
+  private static boolean isOpen(Probe probe) {
+    return probe.expectation() == Expectation.OPEN;
+  }
 
-    @Test
-    void passesOnAWorkingNetworkInEachFamily() {
-        assertThat(checks)
-                .allMatch(check ->
-                        evaluate(check, ProbeCheckTest::isOpen).outcome() == Outcome.PASSED);
-        assertThat(checks)
-                .extracting(ProbeCheck::name)
-                .contains(
-                        "TCP (IPv4)",
-                        "UDP (IPv6)",
-                        "ClusterIP over UDP (IPv4)",
-                        "TCP is dropped (IPv6)")
-                .doesNotContain("ClusterIP over UDP (IPv6)");
-    }
+  @Test
+  void passesOnAWorkingNetworkInEachFamily() {
+    assertThat(checks)
+        .allMatch(check -> evaluate(check, ProbeCheckTest::isOpen).outcome() == Outcome.PASSED);
+    assertThat(checks)
+        .extracting(ProbeCheck::name)
+        .contains("TCP (IPv4)", "UDP (IPv6)", "ClusterIP over UDP (IPv4)", "TCP is dropped (IPv6)")
+        .doesNotContain("ClusterIP over UDP (IPv6)");
+  }
 
-    @Test
-    void noCheckPassesIfItsServerOrClientStopsWorkingInAnyRound() {
-        for (var check : checks) {
-            var round = check.probe().round();
-            Predicate<Probe> serverStopped =
-                    probe ->
-                            probe.round() == round && probe.target().equals(check.probe().target());
-            Predicate<Probe> clientStopped =
-                    probe -> probe.round() == round && probe.from().equals(check.probe().from());
-            for (var stopped : List.of(serverStopped, clientStopped)) {
-                assertThat(
-                                evaluate(check, probe -> isOpen(probe) && !stopped.test(probe))
-                                        .outcome())
-                        .as("%s", check)
-                        .isEqualTo(Outcome.FAILED);
-            }
-        }
+  @Test
+  void noCheckPassesIfItsServerOrClientStopsWorkingInAnyRound() {
+    for (var check : checks) {
+      var round = check.probe().round();
+      Predicate<Probe> serverStopped =
+          probe -> probe.round() == round && probe.target().equals(check.probe().target());
+      Predicate<Probe> clientStopped =
+          probe -> probe.round() == round && probe.from().equals(check.probe().from());
+      for (var stopped : List.of(serverStopped, clientStopped)) {
+        assertThat(evaluate(check, probe -> isOpen(probe) && !stopped.test(probe)).outcome())
+            .as("%s", check)
+            .isEqualTo(Outcome.FAILED);
+      }
     }
+  }
 
-    @Test
-    void isolationAndPolicyChecksFailIfNothingIsFiltered() {
-        assertThat(checks)
-                .filteredOn(check ->
-                        check.test() == ConnectivityTestKind.ISOLATION
-                                || check.test() == ConnectivityTestKind.POLICY)
-                .isNotEmpty()
-                .allMatch(check -> evaluate(check, _ -> true).outcome() == Outcome.FAILED);
-    }
+  @Test
+  void isolationAndPolicyChecksFailIfNothingIsFiltered() {
+    assertThat(checks)
+        .filteredOn(check ->
+            check.test() == ConnectivityTestKind.ISOLATION
+                || check.test() == ConnectivityTestKind.POLICY)
+        .isNotEmpty()
+        .allMatch(check -> evaluate(check, _ -> true).outcome() == Outcome.FAILED);
+  }
 
-    @Test
-    void missingAnswersFailTheCheck() {
-        assertThat(checks)
-                .allMatch(check -> check.evaluate(Map.of()).message().contains("--timeout"));
-        var pod = KubeApiClient.JSON.createObjectNode();
-        pod.withArray("/status/containerStatuses")
-                .addObject()
-                .withObject("/state/terminated")
-                .put("reason", "OOMKilled")
-                .put("message", "10 ok\n");
-        assertThat(ProbeKubernetesObjects.answer(pod, 10).ok()).isTrue();
-        assertThat(ProbeKubernetesObjects.answer(pod, 1).ok()).isFalse();
-        assertThat(ProbeKubernetesObjects.answer(pod, 1).detail()).contains("OOMKilled");
-    }
+  @Test
+  void missingAnswersFailTheCheck() {
+    assertThat(checks).allMatch(check -> check.evaluate(Map.of()).message().contains("--timeout"));
+    var pod = KubeApiClient.JSON.createObjectNode();
+    pod.withArray("/status/containerStatuses")
+        .addObject()
+        .withObject("/state/terminated")
+        .put("reason", "OOMKilled")
+        .put("message", "10 ok\n");
+    assertThat(ProbeKubernetesObjects.answer(pod, 10).ok()).isTrue();
+    assertThat(ProbeKubernetesObjects.answer(pod, 1).ok()).isFalse();
+    assertThat(ProbeKubernetesObjects.answer(pod, 1).detail()).contains("OOMKilled");
+  }
 }

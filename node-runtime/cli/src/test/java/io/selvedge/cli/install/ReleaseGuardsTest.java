@@ -15,59 +15,54 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the conditions under which the commands leave a release unchanged. */
 class ReleaseGuardsTest {
-    @Test
-    void uninstallRejectsAFabricOfAnotherTool() {
-        var none = new HelmRelease(List.of());
-        var cluster =
-                InstallFixture.typical().add("Fabric", "beijing", "status: { conditions: [] }");
-        assertThatThrownBy(() -> UninstallCommand.requireOwnFabric(cluster.facts(), none))
-                .hasMessageContaining("the tool that created it");
-        cluster.add("Fabric", "beijing", "metadata: { deletionTimestamp: now }");
-        UninstallCommand.requireOwnFabric(cluster.facts(), none);
-    }
+  @Test
+  void uninstallRejectsAFabricOfAnotherTool() {
+    var none = new HelmRelease(List.of());
+    var cluster = InstallFixture.typical().add("Fabric", "beijing", "status: { conditions: [] }");
+    assertThatThrownBy(() -> UninstallCommand.requireOwnFabric(cluster.facts(), none))
+        .hasMessageContaining("the tool that created it");
+    cluster.add("Fabric", "beijing", "metadata: { deletionTimestamp: now }");
+    UninstallCommand.requireOwnFabric(cluster.facts(), none);
+  }
 
-    @Test
-    void failedPurgeNamesAllHostsWithKeys() {
-        var cluster =
-                InstallFixture.typical()
-                        .node("cloud2", "{ node-role.kubernetes.io/connector: agent }", "");
-        assertThat(UninstallCommand.purgeFailure(cluster.facts(), "cloud1"))
-                .hasMessageContaining("on cloud1, cloud2 and then");
-    }
+  @Test
+  void failedPurgeNamesAllHostsWithKeys() {
+    var cluster =
+        InstallFixture.typical().node("cloud2", "{ node-role.kubernetes.io/connector: agent }", "");
+    assertThat(UninstallCommand.purgeFailure(cluster.facts(), "cloud1"))
+        .hasMessageContaining("on cloud1, cloud2 and then");
+  }
 
-    @Test
-    void upgradeNeedsANewDigestForEachPinnedImage() {
-        var pinned = List.of("agent.image.digest", "connector.image.digest");
-        var values = new ChartValues();
-        values.set("agent.image.digest", "sha256:1", "--values");
-        assertThatThrownBy(() -> HelmReleaseSteps.requireDigests(pinned, values))
-                .hasMessageContaining("the new connector.image.digest,");
-        values.set("connector.image.digest", "sha256:2", "--values");
-        HelmReleaseSteps.requireDigests(pinned, values);
-    }
+  @Test
+  void upgradeNeedsANewDigestForEachPinnedImage() {
+    var pinned = List.of("agent.image.digest", "connector.image.digest");
+    var values = new ChartValues();
+    values.set("agent.image.digest", "sha256:1", "--values");
+    assertThatThrownBy(() -> HelmReleaseSteps.requireDigests(pinned, values))
+        .hasMessageContaining("the new connector.image.digest,");
+    values.set("connector.image.digest", "sha256:2", "--values");
+    HelmReleaseSteps.requireDigests(pinned, values);
+  }
 
-    @Test
-    void onlyHelmProcessesThatWriteTheReleaseOwnARevision() {
-        assertThat(HelmRunner.isDeploying("/bin/helm4", List.of("rollback", "selvedge"))).isTrue();
-        assertThat(HelmRunner.isDeploying("/bin/helm", List.of("status", "selvedge"))).isFalse();
-        assertThat(HelmRunner.isDeploying("/bin/helm", List.of("upgrade", "other"))).isFalse();
-        assertThat(HelmRunner.isDeploying("/helm/sh", List.of("selvedge", "install"))).isFalse();
-    }
+  @Test
+  void onlyHelmProcessesThatWriteTheReleaseOwnARevision() {
+    assertThat(HelmRunner.isDeploying("/bin/helm4", List.of("rollback", "selvedge"))).isTrue();
+    assertThat(HelmRunner.isDeploying("/bin/helm", List.of("status", "selvedge"))).isFalse();
+    assertThat(HelmRunner.isDeploying("/bin/helm", List.of("upgrade", "other"))).isFalse();
+    assertThat(HelmRunner.isDeploying("/helm/sh", List.of("selvedge", "install"))).isFalse();
+  }
 
-    @Test
-    void findsARunningHelmProcess(@TempDir Path directory) throws IOException {
-        var helm =
-                Files.copy(
-                        Path.of("/bin/sh"),
-                        directory.resolve("helm"),
-                        StandardCopyOption.COPY_ATTRIBUTES);
-        var process =
-                new ProcessBuilder(helm.toString(), "-c", "read line", "upgrade", "selvedge")
-                        .start();
-        try {
-            assertThat(HelmRunner.findDeployingProcess()).isPresent();
-        } finally {
-            process.destroyForcibly();
-        }
+  @Test
+  void findsARunningHelmProcess(@TempDir Path directory) throws IOException {
+    var helm =
+        Files.copy(
+            Path.of("/bin/sh"), directory.resolve("helm"), StandardCopyOption.COPY_ATTRIBUTES);
+    var process =
+        new ProcessBuilder(helm.toString(), "-c", "read line", "upgrade", "selvedge").start();
+    try {
+      assertThat(HelmRunner.findDeployingProcess()).isPresent();
+    } finally {
+      process.destroyForcibly();
     }
+  }
 }

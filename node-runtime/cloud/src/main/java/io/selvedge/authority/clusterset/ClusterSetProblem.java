@@ -15,34 +15,34 @@ import io.selvedge.intent.ValueWithLocation;
  * @param member the Community member that the problem concerns, or empty
  */
 public record ClusterSetProblem(String key, String member, String problem, String fix) {
-    static ClusterSetProblem of(String kind, String name, String problem, String fix) {
-        return new ClusterSetProblem(DeclaredObject.key(kind, name), "", problem, fix);
-    }
+  static ClusterSetProblem of(String kind, String name, String problem, String fix) {
+    return new ClusterSetProblem(DeclaredObject.key(kind, name), "", problem, fix);
+  }
 
-    static ClusterSetProblem ofFabric(String problem, String fix) {
-        return of("Fabric", "", problem, fix);
-    }
+  static ClusterSetProblem ofFabric(String problem, String fix) {
+    return of("Fabric", "", problem, fix);
+  }
 
-    static ClusterSetProblem ofMember(String community, String member, String reason, String fix) {
-        return new ClusterSetProblem(
-                DeclaredObject.key("Community", community),
-                member,
-                "Community member %s is ignored, because %s".formatted(member, reason),
-                fix);
-    }
+  static ClusterSetProblem ofMember(String community, String member, String reason, String fix) {
+    return new ClusterSetProblem(
+        DeclaredObject.key("Community", community),
+        member,
+        "Community member %s is ignored, because %s".formatted(member, reason),
+        fix);
+  }
 
-    /** Returns the problem as a warning at the location of its object. */
-    public ManifestError at(LastGoodObjects accepted) {
-        var object = accepted.objects().get(key);
-        var location = object == null ? new SourceLocation(key, 0, 0, "") : object.location();
-        if (object instanceof DeclaredObject.OfCommunity community) {
-            location =
-                    community.members().stream()
-                            .filter(each -> each.value().equals(member))
-                            .map(ValueWithLocation::location)
-                            .findFirst()
-                            .orElse(location);
-        }
-        return location.warning(problem, fix);
+  /** Returns the problem as a warning at the location of its object. */
+  public ManifestError at(LastGoodObjects accepted) {
+    var object = accepted.objects().get(key);
+    var location = object == null ? new SourceLocation(key, 0, 0, "") : object.location();
+    if (object instanceof DeclaredObject.OfCommunity community) {
+      location =
+          community.members().stream()
+              .filter(each -> each.value().equals(member))
+              .map(ValueWithLocation::location)
+              .findFirst()
+              .orElse(location);
     }
+    return location.warning(problem, fix);
+  }
 }

@@ -15,29 +15,29 @@ import java.util.List;
  * @param left whether this cluster has ended its membership
  */
 public record JoinedHostCluster(
-        String name,
-        RecordPublicKey root,
-        List<SignedRecord> records,
-        boolean left,
-        MembershipVersion version) {
-    public JoinedHostCluster {
-        records = List.copyOf(records);
-    }
+    String name,
+    RecordPublicKey root,
+    List<SignedRecord> records,
+    boolean left,
+    MembershipVersion version) {
+  public JoinedHostCluster {
+    records = List.copyOf(records);
+  }
 
-    /** Creates an entry of generation 0. {@link ClusterSetState#join} assigns the generation. */
-    public JoinedHostCluster(
-            String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
-        this(name, root, records, left, MembershipVersion.of(0));
-    }
+  /** Creates an entry of generation 0. {@link ClusterSetState#join} assigns the generation. */
+  public JoinedHostCluster(
+      String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
+    this(name, root, records, left, MembershipVersion.of(0));
+  }
 
-    /** Returns whether a record is an admission by a host or the profile of that host. */
-    public static boolean isForMembers(SignedRecord record, String host) {
-        return record.header().subject().cluster().equals(host)
-                && (record.scope() instanceof Scope.ClusterSet
-                        || record.scope().equals(new Scope.OfMemberCluster(host)));
-    }
+  /** Returns whether a record is an admission by a host or the profile of that host. */
+  public static boolean isForMembers(SignedRecord record, String host) {
+    return record.header().subject().cluster().equals(host)
+        && (record.scope() instanceof Scope.ClusterSet
+            || record.scope().equals(new Scope.OfMemberCluster(host)));
+  }
 
-    public JoinedHostCluster asLeft() {
-        return new JoinedHostCluster(name, root, records, true, version.withEndPending());
-    }
+  public JoinedHostCluster asLeft() {
+    return new JoinedHostCluster(name, root, records, true, version.withEndPending());
+  }
 }

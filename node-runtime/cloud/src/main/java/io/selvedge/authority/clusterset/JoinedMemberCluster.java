@@ -27,100 +27,100 @@ import org.jspecify.annotations.Nullable;
  * @param left whether the member has ended the membership itself
  */
 public record JoinedMemberCluster(
-        MemberClusterRanges ranges,
-        RecordPublicKey root,
-        int controlIndex,
-        SortedSet<String> exportNamespaces,
-        @Nullable SignedRecord profile,
-        boolean declared,
-        boolean removed,
-        SortedSet<Cidr> retainedCidrs,
-        boolean left,
-        MembershipVersion version) {
+    MemberClusterRanges ranges,
+    RecordPublicKey root,
+    int controlIndex,
+    SortedSet<String> exportNamespaces,
+    @Nullable SignedRecord profile,
+    boolean declared,
+    boolean removed,
+    SortedSet<Cidr> retainedCidrs,
+    boolean left,
+    MembershipVersion version) {
 
-    /** The number of control CIDRs, which limits the size of a cluster set. */
-    static final int CONTROL_CIDRS = ClusterSetAdmission.MAX_CLUSTERS;
+  /** The number of control CIDRs, which limits the size of a cluster set. */
+  static final int CONTROL_CIDRS = ClusterSetAdmission.MAX_CLUSTERS;
 
-    public JoinedMemberCluster {
-        if (controlIndex < 1 || controlIndex >= CONTROL_CIDRS) {
-            throw new IllegalArgumentException(
-                    "the control index must be between 1 and %d, got %d"
-                            .formatted(CONTROL_CIDRS - 1, controlIndex));
-        }
-        exportNamespaces = Immutable.sortedSet(exportNamespaces);
-        retainedCidrs = Collections.unmodifiableSortedSet(ranges.givenUp(retainedCidrs));
+  public JoinedMemberCluster {
+    if (controlIndex < 1 || controlIndex >= CONTROL_CIDRS) {
+      throw new IllegalArgumentException(
+          "the control index must be between 1 and %d, got %d"
+              .formatted(CONTROL_CIDRS - 1, controlIndex));
     }
+    exportNamespaces = Immutable.sortedSet(exportNamespaces);
+    retainedCidrs = Collections.unmodifiableSortedSet(ranges.givenUp(retainedCidrs));
+  }
 
-    public String name() {
-        return ranges.name();
-    }
+  public String name() {
+    return ranges.name();
+  }
 
-    public JoinedMemberCluster asRemoved() {
-        return with(true, left, version.withEndPending());
-    }
+  public JoinedMemberCluster asRemoved() {
+    return with(true, left, version.withEndPending());
+  }
 
-    JoinedMemberCluster asLeft() {
-        return with(true, true, version);
-    }
+  JoinedMemberCluster asLeft() {
+    return with(true, true, version);
+  }
 
-    JoinedMemberCluster withVersion(MembershipVersion next) {
-        return with(removed, left, next);
-    }
+  JoinedMemberCluster withVersion(MembershipVersion next) {
+    return with(removed, left, next);
+  }
 
-    private JoinedMemberCluster with(boolean isRemoved, boolean hasLeft, MembershipVersion next) {
-        return new JoinedMemberCluster(
-                ranges,
-                root,
-                controlIndex,
-                exportNamespaces,
-                profile,
-                declared,
-                isRemoved,
-                retainedCidrs,
-                hasLeft,
-                next);
-    }
+  private JoinedMemberCluster with(boolean isRemoved, boolean hasLeft, MembershipVersion next) {
+    return new JoinedMemberCluster(
+        ranges,
+        root,
+        controlIndex,
+        exportNamespaces,
+        profile,
+        declared,
+        isRemoved,
+        retainedCidrs,
+        hasLeft,
+        next);
+  }
 
-    /** Returns the current and the retained pod CIDRs, which a change of the ranges must retain. */
-    SortedSet<Cidr> blockedCidrs() {
-        var all = new TreeSet<>(retainedCidrs);
-        all.addAll(ranges.podCidrs());
-        return all;
-    }
+  /** Returns the current and the retained pod CIDRs, which a change of the ranges must retain. */
+  SortedSet<Cidr> blockedCidrs() {
+    var all = new TreeSet<>(retainedCidrs);
+    all.addAll(ranges.podCidrs());
+    return all;
+  }
 
-    /**
-     * Returns this member without its retained CIDRs and, if it is removed, without its pod CIDRs,
-     * so that no node blocks them any longer.
-     */
-    public JoinedMemberCluster withCidrsReleased() {
-        return new JoinedMemberCluster(
-                removed ? ranges.released() : ranges,
-                root,
-                controlIndex,
-                exportNamespaces,
-                profile,
-                declared,
-                removed,
-                new TreeSet<>(),
-                left,
-                version);
-    }
+  /**
+   * Returns this member without its retained CIDRs and, if it is removed, without its pod CIDRs, so
+   * that no node blocks them any longer.
+   */
+  public JoinedMemberCluster withCidrsReleased() {
+    return new JoinedMemberCluster(
+        removed ? ranges.released() : ranges,
+        root,
+        controlIndex,
+        exportNamespaces,
+        profile,
+        declared,
+        removed,
+        new TreeSet<>(),
+        left,
+        version);
+  }
 
-    public JoinedMemberCluster withProfile(SignedRecord newer) {
-        return new JoinedMemberCluster(
-                ranges,
-                root,
-                controlIndex,
-                exportNamespaces,
-                newer,
-                declared,
-                removed,
-                retainedCidrs,
-                left,
-                version);
-    }
+  public JoinedMemberCluster withProfile(SignedRecord newer) {
+    return new JoinedMemberCluster(
+        ranges,
+        root,
+        controlIndex,
+        exportNamespaces,
+        newer,
+        declared,
+        removed,
+        retainedCidrs,
+        left,
+        version);
+  }
 
-    static Cidr controlCidr(int index) {
-        return ClusterSetAdmission.CONTROL_RANGE.block(ClusterSetAdmission.CONTROL_LENGTH, index);
-    }
+  static Cidr controlCidr(int index) {
+    return ClusterSetAdmission.CONTROL_RANGE.block(ClusterSetAdmission.CONTROL_LENGTH, index);
+  }
 }

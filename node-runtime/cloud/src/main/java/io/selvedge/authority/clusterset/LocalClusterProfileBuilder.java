@@ -33,168 +33,159 @@ import java.util.stream.Collectors;
  * Builds the {@link MemberClusterProfile} of this cluster from the view of one of its cloud nodes.
  */
 public final class LocalClusterProfileBuilder {
-    private static final int MAX_OFFSET = 0xfffe;
+  private static final int MAX_OFFSET = 0xfffe;
 
-    private LocalClusterProfileBuilder() {}
+  private LocalClusterProfileBuilder() {}
 
-    /** Returns the keys that signed the records that a profile embeds. */
-    public static SortedSet<RecordPublicKey> trustWriters(View view) {
-        return view.stored(new Scope.Fabric()).stream()
-                .filter(record -> isEmbedded(view, record))
-                .map(DecodedRecord::writer)
-                .collect(Collectors.toCollection(TreeSet::new));
+  /** Returns the keys that signed the records that a profile embeds. */
+  public static SortedSet<RecordPublicKey> trustWriters(View view) {
+    return view.stored(new Scope.Fabric()).stream()
+        .filter(record -> isEmbedded(view, record))
+        .map(DecodedRecord::writer)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Selects the records that a profile embeds: the trust bundle, followed by the revocations of
+   * authority keys.
+   *
+   * @param signed stored records, including those of the {@link #trustWriters}
+   */
+  public static List<SignedRecord> trustRecords(View view, Collection<SignedRecord> signed) {
+    return SignedRecordFilters.newest(
+            signed.stream().filter(record -> record.scope() instanceof Scope.Fabric).toList())
+        .stream()
+        .filter(record -> record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
+        .sorted(Comparator.comparing(record -> !record.type().equals(RecordType.TRUST_BUNDLE)))
+        .limit(MemberClusterProfile.MAX_TRUST_RECORDS)
+        .toList();
+  }
+
+  private static boolean isEmbedded(View view, DecodedRecord record) {
+    var writer = record.writer();
+    return switch (record.payload()) {
+      case Payload.TrustBundle _ -> writer.equals(root(view));
+      case Payload.Revocation revocation ->
+          view.isAuthority(revocation.revoked()) && view.isAuthority(writer);
+      default -> false;
+    };
+  }
+
+  /** Returns the root key of this cluster. */
+  public static RecordPublicKey root(View view) {
+    return view.trust().activeAuthorities().getFirst();
+  }
+
+  /**
+   * Builds the profile. A member that is not an edge with a grant has no pod CIDRs.
+   *
+   * @param trust the result of {@link #trustRecords}
+   * @param members the names of this cluster's members of shared Communities
+   */
+  public static MemberClusterProfile build(
+      View view,
+      List<SignedRecord> trust,
+      ClusterSetIntent intent,
+      Set<String> members,
+      boolean left) {
+    var pods = new TreeMap<String, SortedSet<Cidr>>();
+    members.forEach(member -> pods.put(member, new TreeSet<>()));
+    var settings = view.fabricSettings();
+    var cloud = new ArrayList<Cidr>(settings == null ? List.of() : settings.cloud().pods());
+    for (var trusted : view.grants().values()) {
+      var grant = trusted.payload();
+      if (!grant.isEdge()) {
+        cloud.addAll(grant.podCidrs());
+      } else if (!intent.deletedNodes().contains(grant.name())) {
+        pods.replace(grant.name(), grant.podCidrs());
+      }
     }
-
-    /**
-     * Selects the records that a profile embeds: the trust bundle, followed by the revocations of
-     * authority keys.
-     *
-     * @param signed stored records, including those of the {@link #trustWriters}
-     */
-    public static List<SignedRecord> trustRecords(View view, Collection<SignedRecord> signed) {
-        return SignedRecordFilters.newest(
-                        signed.stream()
-                                .filter(record -> record.scope() instanceof Scope.Fabric)
-                                .toList())
-                .stream()
-                .filter(record ->
-                        record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
-                .sorted(
-                        Comparator.comparing(
-                                record -> !record.type().equals(RecordType.TRUST_BUNDLE)))
-                .limit(MemberClusterProfile.MAX_TRUST_RECORDS)
-                .toList();
+    pods.replace(ClusterSetAdmission.CLOUD_MEMBER, Cidr.merged(cloud));
+    // Other clusters reject a profile that claims a prefix outside the admission.
+    var own = view.clusterSet().own();
+    if (own != null) {
+      pods.replaceAll((_, cidrs) ->
+          own.admission()
+              .translation()
+              .toExposed(Cidr.intersection(cidrs, Cidr.merged(own.admission().podCidrs()))));
     }
+    return new MemberClusterProfile(
+        intent.zone(),
+        intent.region(),
+        trust.stream().map(SignedRecord::bytes).toList(),
+        settings == null ? List.of() : connectors(view, settings),
+        pods,
+        left);
+  }
 
-    private static boolean isEmbedded(View view, DecodedRecord record) {
-        var writer = record.writer();
-        return switch (record.payload()) {
-            case Payload.TrustBundle _ -> writer.equals(root(view));
-            case Payload.Revocation revocation ->
-                    view.isAuthority(revocation.revoked()) && view.isAuthority(writer);
-            default -> false;
-        };
-    }
+  /**
+   * Signs the profile for a join request. Its version supersedes the profile of an earlier
+   * membership, and is below every later version: the entity uses only even sequence numbers, and
+   * this profile gets the odd number in between.
+   *
+   * @param signed stored records, including those of the {@link #trustWriters}
+   */
+  public static SignedRecord signForJoin(
+      Signer authority,
+      String cluster,
+      View view,
+      Collection<SignedRecord> signed,
+      ClusterSetIntent intent) {
+    var scope = new Scope.OfMemberCluster(cluster);
+    var previous =
+        view.stored(scope).stream()
+            .filter(record ->
+                record.writer().equals(authority.key())
+                    && record.payload() instanceof MemberClusterProfile)
+            .max(Comparator.comparing(record -> record.header().version()))
+            .orElse(null);
+    var last = previous == null ? new RecordVersion(0, 0) : previous.header().version();
+    // The entity publishes only changes, so it would not restore members that were omitted
+    // here.
+    var members =
+        previous != null && previous.payload() instanceof MemberClusterProfile profile
+            ? profile.members().keySet()
+            : Set.<String>of();
+    return authority.sign(
+        MemberClusterProfile.subject(cluster),
+        scope,
+        new RecordVersion(last.epoch(), last.sequence() | 1),
+        build(view, trustRecords(view, signed), intent, members, false));
+  }
 
-    /** Returns the root key of this cluster. */
-    public static RecordPublicKey root(View view) {
-        return view.trust().activeAuthorities().getFirst();
+  /** Returns the connectors that have a trusted grant, the oldest first if there are too many. */
+  private static List<MemberClusterProfile.Connector> connectors(
+      View view, Payload.FabricSettings settings) {
+    var byAddress = new TreeMap<IpAddress, Map.Entry<Payload.NodeGrant, List<IpAddress>>>();
+    settings
+        .connectors()
+        .forEach((node, addresses) -> {
+          var grant = view.nodeGrant(node);
+          if (grant != null && grant.isConnector()) {
+            byAddress.put(grant.fabricAddress(), Map.entry(grant, addresses));
+          }
+        });
+    var offsets = new HashSet<Integer>();
+    var connectors = new ArrayList<MemberClusterProfile.Connector>();
+    for (var each :
+        byAddress.values().stream().limit(MemberClusterProfile.MAX_CONNECTORS).toList()) {
+      var grant = each.getKey();
+      // The offset follows from the fabric address, so it does not depend on other
+      // connectors.
+      int offset =
+          Math.clamp(grant.fabricAddress().toBigInteger().intValue() & 0xffff, 1, MAX_OFFSET);
+      while (!offsets.add(offset)) {
+        offset = offset % MAX_OFFSET + 1;
+      }
+      connectors.add(
+          new MemberClusterProfile.Connector(
+              grant.name(),
+              grant.recordKey(),
+              grant.ikeKey(),
+              offset,
+              each.getValue().stream().limit(Payload.Endpoint.MAX_ADDRESSES).toList(),
+              grant.publicPort() == 0 ? settings.ports().udp() : grant.publicPort()));
     }
-
-    /**
-     * Builds the profile. A member that is not an edge with a grant has no pod CIDRs.
-     *
-     * @param trust the result of {@link #trustRecords}
-     * @param members the names of this cluster's members of shared Communities
-     */
-    public static MemberClusterProfile build(
-            View view,
-            List<SignedRecord> trust,
-            ClusterSetIntent intent,
-            Set<String> members,
-            boolean left) {
-        var pods = new TreeMap<String, SortedSet<Cidr>>();
-        members.forEach(member -> pods.put(member, new TreeSet<>()));
-        var settings = view.fabricSettings();
-        var cloud = new ArrayList<Cidr>(settings == null ? List.of() : settings.cloud().pods());
-        for (var trusted : view.grants().values()) {
-            var grant = trusted.payload();
-            if (!grant.isEdge()) {
-                cloud.addAll(grant.podCidrs());
-            } else if (!intent.deletedNodes().contains(grant.name())) {
-                pods.replace(grant.name(), grant.podCidrs());
-            }
-        }
-        pods.replace(ClusterSetAdmission.CLOUD_MEMBER, Cidr.merged(cloud));
-        // Other clusters reject a profile that claims a prefix outside the admission.
-        var own = view.clusterSet().own();
-        if (own != null) {
-            pods.replaceAll((_, cidrs) ->
-                    own.admission()
-                            .translation()
-                            .toExposed(
-                                    Cidr.intersection(
-                                            cidrs, Cidr.merged(own.admission().podCidrs()))));
-        }
-        return new MemberClusterProfile(
-                intent.zone(),
-                intent.region(),
-                trust.stream().map(SignedRecord::bytes).toList(),
-                settings == null ? List.of() : connectors(view, settings),
-                pods,
-                left);
-    }
-
-    /**
-     * Signs the profile for a join request. Its version supersedes the profile of an earlier
-     * membership, and is below every later version: the entity uses only even sequence numbers, and
-     * this profile gets the odd number in between.
-     *
-     * @param signed stored records, including those of the {@link #trustWriters}
-     */
-    public static SignedRecord signForJoin(
-            Signer authority,
-            String cluster,
-            View view,
-            Collection<SignedRecord> signed,
-            ClusterSetIntent intent) {
-        var scope = new Scope.OfMemberCluster(cluster);
-        var previous =
-                view.stored(scope).stream()
-                        .filter(record ->
-                                record.writer().equals(authority.key())
-                                        && record.payload() instanceof MemberClusterProfile)
-                        .max(Comparator.comparing(record -> record.header().version()))
-                        .orElse(null);
-        var last = previous == null ? new RecordVersion(0, 0) : previous.header().version();
-        // The entity publishes only changes, so it would not restore members that were omitted
-        // here.
-        var members =
-                previous != null && previous.payload() instanceof MemberClusterProfile profile
-                        ? profile.members().keySet()
-                        : Set.<String>of();
-        return authority.sign(
-                MemberClusterProfile.subject(cluster),
-                scope,
-                new RecordVersion(last.epoch(), last.sequence() | 1),
-                build(view, trustRecords(view, signed), intent, members, false));
-    }
-
-    /** Returns the connectors that have a trusted grant, the oldest first if there are too many. */
-    private static List<MemberClusterProfile.Connector> connectors(
-            View view, Payload.FabricSettings settings) {
-        var byAddress = new TreeMap<IpAddress, Map.Entry<Payload.NodeGrant, List<IpAddress>>>();
-        settings.connectors()
-                .forEach((node, addresses) -> {
-                    var grant = view.nodeGrant(node);
-                    if (grant != null && grant.isConnector()) {
-                        byAddress.put(grant.fabricAddress(), Map.entry(grant, addresses));
-                    }
-                });
-        var offsets = new HashSet<Integer>();
-        var connectors = new ArrayList<MemberClusterProfile.Connector>();
-        for (var each :
-                byAddress.values().stream().limit(MemberClusterProfile.MAX_CONNECTORS).toList()) {
-            var grant = each.getKey();
-            // The offset follows from the fabric address, so it does not depend on other
-            // connectors.
-            int offset =
-                    Math.clamp(
-                            grant.fabricAddress().toBigInteger().intValue() & 0xffff,
-                            1,
-                            MAX_OFFSET);
-            while (!offsets.add(offset)) {
-                offset = offset % MAX_OFFSET + 1;
-            }
-            connectors.add(
-                    new MemberClusterProfile.Connector(
-                            grant.name(),
-                            grant.recordKey(),
-                            grant.ikeKey(),
-                            offset,
-                            each.getValue().stream().limit(Payload.Endpoint.MAX_ADDRESSES).toList(),
-                            grant.publicPort() == 0 ? settings.ports().udp() : grant.publicPort()));
-        }
-        return connectors;
-    }
+    return connectors;
+  }
 }

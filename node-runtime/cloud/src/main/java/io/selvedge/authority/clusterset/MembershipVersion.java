@@ -11,16 +11,16 @@ package io.selvedge.authority.clusterset;
  *     published record since. Such an end also applies to a later generation.
  */
 public record MembershipVersion(int generation, boolean endPending) {
-    static MembershipVersion of(int generation) {
-        return new MembershipVersion(generation, false);
-    }
+  static MembershipVersion of(int generation) {
+    return new MembershipVersion(generation, false);
+  }
 
-    MembershipVersion withEndPending() {
-        return new MembershipVersion(generation, true);
-    }
+  MembershipVersion withEndPending() {
+    return new MembershipVersion(generation, true);
+  }
 
-    /** Returns this version after it has been compared with the published record. */
-    MembershipVersion compared() {
-        return of(generation);
-    }
+  /** Returns this version after it has been compared with the published record. */
+  MembershipVersion compared() {
+    return of(generation);
+  }
 }

@@ -15,56 +15,54 @@ import java.util.stream.Stream;
 
 /** Determines which records of a cluster set a view already contains. */
 public final class StoredClusterSetRecordCheck {
-    private StoredClusterSetRecordCheck() {}
+  private StoredClusterSetRecordCheck() {}
 
-    /**
-     * Returns whether storing a member's profile would not change the view. That is also the case
-     * if the member has replaced the authority that signed it, because nodes delete such a profile.
-     */
-    public static boolean isReflected(SignedRecord profile, View view) {
-        return isStored(profile, view) || view.with(profile).clusterSet().equals(view.clusterSet());
-    }
+  /**
+   * Returns whether storing a member's profile would not change the view. That is also the case if
+   * the member has replaced the authority that signed it, because nodes delete such a profile.
+   */
+  public static boolean isReflected(SignedRecord profile, View view) {
+    return isStored(profile, view) || view.with(profile).clusterSet().equals(view.clusterSet());
+  }
 
-    /** Returns the memberships and admissions in a view that this cluster's authorities signed. */
-    public static List<Payload> ownRecords(View view) {
-        return Stream.of(new Scope.Fabric(), new Scope.ClusterSet())
-                .flatMap(scope -> view.stored(scope).stream())
-                .filter(record ->
-                        record.payload() instanceof ClusterSetMembership
-                                || record.payload() instanceof ClusterSetAdmission)
-                .filter(record ->
-                        view.trust().isActiveAuthority(record.writer())
-                                && !view.isRevoked(record.writer()))
-                .map(DecodedRecord::payload)
-                .toList();
-    }
+  /** Returns the memberships and admissions in a view that this cluster's authorities signed. */
+  public static List<Payload> ownRecords(View view) {
+    return Stream.of(new Scope.Fabric(), new Scope.ClusterSet())
+        .flatMap(scope -> view.stored(scope).stream())
+        .filter(record ->
+            record.payload() instanceof ClusterSetMembership
+                || record.payload() instanceof ClusterSetAdmission)
+        .filter(record ->
+            view.trust().isActiveAuthority(record.writer()) && !view.isRevoked(record.writer()))
+        .map(DecodedRecord::payload)
+        .toList();
+  }
 
-    /**
-     * Returns whether this cluster has left a cluster set, but has not published that yet. Its last
-     * profile would then supersede the profile of a join request, and end the new membership.
-     */
-    public static boolean isLeaveUnpublished(String self, ClusterSetState state, View view) {
-        if (state.host() == null || state.isMember()) {
-            return false;
-        }
-        boolean announced =
-                view.stored(new Scope.OfMemberCluster(self)).stream()
-                        .anyMatch(record ->
-                                record.payload() instanceof MemberClusterProfile profile
-                                        && profile.left());
-        return ownRecords(view).stream()
-                .noneMatch(payload ->
-                        payload instanceof ClusterSetMembership membership
-                                && membership.generation() >= state.generation()
-                                && (announced || membership.host().equals(self)));
+  /**
+   * Returns whether this cluster has left a cluster set, but has not published that yet. Its last
+   * profile would then supersede the profile of a join request, and end the new membership.
+   */
+  public static boolean isLeaveUnpublished(String self, ClusterSetState state, View view) {
+    if (state.host() == null || state.isMember()) {
+      return false;
     }
+    boolean announced =
+        view.stored(new Scope.OfMemberCluster(self)).stream()
+            .anyMatch(record ->
+                record.payload() instanceof MemberClusterProfile profile && profile.left());
+    return ownRecords(view).stream()
+        .noneMatch(payload ->
+            payload instanceof ClusterSetMembership membership
+                && membership.generation() >= state.generation()
+                && (announced || membership.host().equals(self)));
+  }
 
-    /** Returns whether the view has a record or a newer version of it. */
-    public static boolean isStored(SignedRecord record, View view) {
-        return view.stored(record.scope()).stream()
-                .map(DecodedRecord::header)
-                .anyMatch(stored ->
-                        stored.slot().equals(record.slot())
-                                && stored.version().compareTo(record.version()) >= 0);
-    }
+  /** Returns whether the view has a record or a newer version of it. */
+  public static boolean isStored(SignedRecord record, View view) {
+    return view.stored(record.scope()).stream()
+        .map(DecodedRecord::header)
+        .anyMatch(stored ->
+            stored.slot().equals(record.slot())
+                && stored.version().compareTo(record.version()) >= 0);
+  }
 }

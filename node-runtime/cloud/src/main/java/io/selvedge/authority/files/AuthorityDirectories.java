@@ -19,62 +19,62 @@ import org.jspecify.annotations.Nullable;
  *     or null
  */
 public record AuthorityDirectories(
-        Path intent, Path registrations, Path state, @Nullable KubernetesSource cluster) {
-    /**
-     * A Kubernetes cluster that supplies the desired state.
-     *
-     * @param kinds the kinds of object to watch
-     * @param removalLimit the fraction of Nodes, from 0 to 1, that may be deleted at once without
-     *     confirmation by an operator
-     */
-    public record KubernetesSource(
-            KubeApiConnectionConfig access, Set<IntentObjectKind> kinds, double removalLimit) {}
+    Path intent, Path registrations, Path state, @Nullable KubernetesSource cluster) {
+  /**
+   * A Kubernetes cluster that supplies the desired state.
+   *
+   * @param kinds the kinds of object to watch
+   * @param removalLimit the fraction of Nodes, from 0 to 1, that may be deleted at once without
+   *     confirmation by an operator
+   */
+  public record KubernetesSource(
+      KubeApiConnectionConfig access, Set<IntentObjectKind> kinds, double removalLimit) {}
 
-    public AuthorityDirectories(Path intent, Path registrations, Path state) {
-        this(intent, registrations, state, null);
-    }
+  public AuthorityDirectories(Path intent, Path registrations, Path state) {
+    this(intent, registrations, state, null);
+  }
 
-    public static final String KEY_FILE = "authority.key";
+  public static final String KEY_FILE = "authority.key";
 
-    /** The file name of the private key of the CA that signs node certificates. */
-    public static final String CA_KEY = "ca.key";
+  /** The file name of the private key of the CA that signs node certificates. */
+  public static final String CA_KEY = "ca.key";
 
-    public static final String CA_CERTIFICATE = "ca.crt";
+  public static final String CA_CERTIFICATE = "ca.crt";
 
-    /**
-     * The file name of the root-signed trust bundle that authorizes the authority's key. Nodes
-     * receive the bundle when they enroll.
-     */
-    public static final String TRUST_FILE = "trust";
+  /**
+   * The file name of the root-signed trust bundle that authorizes the authority's key. Nodes
+   * receive the bundle when they enroll.
+   */
+  public static final String TRUST_FILE = "trust";
 
-    /**
-     * Returns the file with the last valid manifests, which stay in effect while newer ones are
-     * rejected.
-     */
-    public Path lastGood() {
-        return state.resolve("last-good-manifests");
-    }
+  /**
+   * Returns the file with the last valid manifests, which stay in effect while newer ones are
+   * rejected.
+   */
+  public Path lastGood() {
+    return state.resolve("last-good-manifests");
+  }
 
-    /** Returns the file that lists the nodes that have not yet confirmed a change. */
-    public Path pendingNodes() {
-        return state.resolve("awaited");
-    }
+  /** Returns the file that lists the nodes that have not yet confirmed a change. */
+  public Path pendingNodes() {
+    return state.resolve("awaited");
+  }
 
-    /**
-     * Returns the file that stores the API server's resource version as of the last time that all
-     * Kubernetes objects were accepted. The version is used to detect a cluster that was restored
-     * from a backup.
-     */
-    public Path clusterVersion() {
-        return state.resolve("kubernetes-version");
-    }
+  /**
+   * Returns the file that stores the API server's resource version as of the last time that all
+   * Kubernetes objects were accepted. The version is used to detect a cluster that was restored
+   * from a backup.
+   */
+  public Path clusterVersion() {
+    return state.resolve("kubernetes-version");
+  }
 
-    /** Returns the store of the clusters that this cluster has joined or admitted. */
-    public ClusterSetStore clusterSet() {
-        return ClusterSetStore.in(state);
-    }
+  /** Returns the store of the clusters that this cluster has joined or admitted. */
+  public ClusterSetStore clusterSet() {
+    return ClusterSetStore.in(state);
+  }
 
-    public Path key() {
-        return state.resolve(KEY_FILE);
-    }
+  public Path key() {
+    return state.resolve(KEY_FILE);
+  }
 }

@@ -26,79 +26,77 @@ import org.jspecify.annotations.Nullable;
  * @param directories the authority's directories, or null if this node does not read manifests
  */
 public record AuthoritySettings(
-        JournalSettings journal,
-        AuditRetention retention,
-        Path key,
-        @Nullable AuthorityDirectories directories) {
-    private static final String IN_CLUSTER = "in-cluster";
+    JournalSettings journal,
+    AuditRetention retention,
+    Path key,
+    @Nullable AuthorityDirectories directories) {
+  private static final String IN_CLUSTER = "in-cluster";
 
-    /**
-     * Extracts the authority's settings from the settings of a node.
-     *
-     * @throws IllegalArgumentException if a setting is missing or invalid; the message names the
-     *     setting
-     */
-    public static AuthoritySettings of(NodeSettings node) {
-        var config = node.all();
-        try {
-            var directories = config.hasPath("intent") ? directories(config) : null;
-            var journal =
-                    JournalSettings.parse(
-                            required(config, "authority.journal"),
-                            config.getString("authority.password-file"),
-                            node.dataDir());
-            var retention = new AuditRetention(config.getDuration("authority.audit-retention"));
-            return new AuthoritySettings(journal, retention, key(node, directories), directories);
-        } catch (ConfigException invalid) {
-            throw new IllegalArgumentException("selvedge.node: " + invalid.getMessage(), invalid);
-        }
+  /**
+   * Extracts the authority's settings from the settings of a node.
+   *
+   * @throws IllegalArgumentException if a setting is missing or invalid; the message names the
+   *     setting
+   */
+  public static AuthoritySettings of(NodeSettings node) {
+    var config = node.all();
+    try {
+      var directories = config.hasPath("intent") ? directories(config) : null;
+      var journal =
+          JournalSettings.parse(
+              required(config, "authority.journal"),
+              config.getString("authority.password-file"),
+              node.dataDir());
+      var retention = new AuditRetention(config.getDuration("authority.audit-retention"));
+      return new AuthoritySettings(journal, retention, key(node, directories), directories);
+    } catch (ConfigException invalid) {
+      throw new IllegalArgumentException("selvedge.node: " + invalid.getMessage(), invalid);
     }
+  }
 
-    private static AuthorityDirectories directories(Config config) {
-        var registrations = Path.of(required(config, "intent.registrations"));
-        var state = Path.of(required(config, "intent.state"));
-        var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
-        if (cluster != null && config.hasPath("intent.folder")) {
-            throw new IllegalArgumentException(
-                    "selvedge.node.intent sets both 'folder' and 'kubernetes';"
-                            + " remove one of them");
-        }
-        return new AuthorityDirectories(
-                cluster == null ? Path.of(required(config, "intent.folder")) : state,
-                registrations,
-                state,
-                cluster);
+  private static AuthorityDirectories directories(Config config) {
+    var registrations = Path.of(required(config, "intent.registrations"));
+    var state = Path.of(required(config, "intent.state"));
+    var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
+    if (cluster != null && config.hasPath("intent.folder")) {
+      throw new IllegalArgumentException(
+          "selvedge.node.intent sets both 'folder' and 'kubernetes';" + " remove one of them");
     }
+    return new AuthorityDirectories(
+        cluster == null ? Path.of(required(config, "intent.folder")) : state,
+        registrations,
+        state,
+        cluster);
+  }
 
-    private static KubernetesSource cluster(Config config) {
-        var access = required(config, "intent.kubernetes");
-        double limit = config.getDouble("authority.removal-limit");
-        if (!(limit >= 0 && limit <= 1)) {
-            throw new IllegalArgumentException(
-                    ("invalid selvedge.node.authority.removal-limit %s: use a"
-                                    + " fraction from 0 to 1")
-                            .formatted(limit));
-        }
-        var kinds =
-                config.getBoolean("authority.services")
-                        ? EnumSet.allOf(IntentObjectKind.class)
-                        : EnumSet.copyOf(IntentObjectKind.withoutServices());
-        if (!config.getBoolean("authority.mcs")) {
-            kinds.remove(IntentObjectKind.SERVICE_EXPORT);
-        }
-        return new KubernetesSource(
-                new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),
-                kinds,
-                limit);
+  private static KubernetesSource cluster(Config config) {
+    var access = required(config, "intent.kubernetes");
+    double limit = config.getDouble("authority.removal-limit");
+    if (!(limit >= 0 && limit <= 1)) {
+      throw new IllegalArgumentException(
+          ("invalid selvedge.node.authority.removal-limit %s: use a" + " fraction from 0 to 1")
+              .formatted(limit));
     }
+    var kinds =
+        config.getBoolean("authority.services")
+            ? EnumSet.allOf(IntentObjectKind.class)
+            : EnumSet.copyOf(IntentObjectKind.withoutServices());
+    if (!config.getBoolean("authority.mcs")) {
+      kinds.remove(IntentObjectKind.SERVICE_EXPORT);
+    }
+    return new KubernetesSource(
+        new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),
+        kinds,
+        limit);
+  }
 
-    private static Path key(NodeSettings node, @Nullable AuthorityDirectories directories) {
-        var key = node.all().getString("authority.key");
-        if (!key.isBlank()) {
-            return Path.of(key);
-        }
-        return directories == null
-                ? node.enrollment().resolve(AuthorityDirectories.KEY_FILE)
-                : directories.key();
+  private static Path key(NodeSettings node, @Nullable AuthorityDirectories directories) {
+    var key = node.all().getString("authority.key");
+    if (!key.isBlank()) {
+      return Path.of(key);
     }
+    return directories == null
+        ? node.enrollment().resolve(AuthorityDirectories.KEY_FILE)
+        : directories.key();
+  }
 }

@@ -18,15 +18,15 @@ import java.util.List;
  * @param signer signs with the root's private key
  */
 public record OfflineRootKey(Signer signer, String cluster) {
-    /**
-     * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number
-     * 1, and a higher number supersedes a lower one.
-     */
-    public SignedRecord trust(long number, List<RecordPublicKey> authorities) {
-        return signer.sign(
-                new Subject(cluster, "trust"),
-                new Scope.Fabric(),
-                new RecordVersion(1, number),
-                new TrustBundle(authorities));
-    }
+  /**
+   * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number 1,
+   * and a higher number supersedes a lower one.
+   */
+  public SignedRecord trust(long number, List<RecordPublicKey> authorities) {
+    return signer.sign(
+        new Subject(cluster, "trust"),
+        new Scope.Fabric(),
+        new RecordVersion(1, number),
+        new TrustBundle(authorities));
+  }
 }

@@ -14,29 +14,28 @@ import java.nio.file.Path;
  * be accessible only to its owner.
  */
 public final class RecordSigningKeyFile {
-    private RecordSigningKeyFile() {}
+  private RecordSigningKeyFile() {}
 
-    /**
-     * Loads a key file that the operator may not have installed yet.
-     *
-     * @param ifMissing the advice to include in the error message if the file does not exist
-     */
-    public static RecordSigner read(Path file, String ifMissing) throws IOException {
-        if (!Files.exists(file)) {
-            throw new IOException("%s is missing: %s".formatted(file, ifMissing));
-        }
-        return read(file);
+  /**
+   * Loads a key file that the operator may not have installed yet.
+   *
+   * @param ifMissing the advice to include in the error message if the file does not exist
+   */
+  public static RecordSigner read(Path file, String ifMissing) throws IOException {
+    if (!Files.exists(file)) {
+      throw new IOException("%s is missing: %s".formatted(file, ifMissing));
     }
+    return read(file);
+  }
 
-    public static RecordSigner read(Path file) throws IOException {
-        try {
-            var keys = RecordKeyPair.fromPem(SecretFile.text(file));
-            return new RecordSigner(keys.privateKey(), keys.recordKey());
-        } catch (IllegalArgumentException notAKey) {
-            throw new IOException(
-                    file
-                            + " does not contain an Ed25519 private key; replace it with a valid key file",
-                    notAKey);
-        }
+  public static RecordSigner read(Path file) throws IOException {
+    try {
+      var keys = RecordKeyPair.fromPem(SecretFile.text(file));
+      return new RecordSigner(keys.privateKey(), keys.recordKey());
+    } catch (IllegalArgumentException notAKey) {
+      throw new IOException(
+          file + " does not contain an Ed25519 private key; replace it with a valid key file",
+          notAKey);
     }
+  }
 }

@@ -19,60 +19,59 @@ import java.util.TreeSet;
  * has changed. Successive results share their unchanged entries. Not thread-safe.
  */
 final class RegistrationReader {
-    private final Path directory;
-    private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
-    private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
-    private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
-    private PersistentSortedMap<String, Problem> problemsByFile = PersistentSortedMap.empty();
+  private final Path directory;
+  private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
+  private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
+  private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
+  private PersistentSortedMap<String, Problem> problemsByFile = PersistentSortedMap.empty();
 
-    RegistrationReader(Path directory) {
-        this.directory = directory;
-    }
+  RegistrationReader(Path directory) {
+    this.directory = directory;
+  }
 
-    RegistrationStore.Snapshot read() {
-        return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
-            case DirectorySnapshot.Unreadable(var reason) ->
-                    new RegistrationStore.Snapshot(
-                            new TreeMap<>(), new TreeSet<>(), List.of(Problem.error(reason)));
-            case DirectorySnapshot.Complete whole -> read(whole);
-        };
-    }
+  RegistrationStore.Snapshot read() {
+    return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
+      case DirectorySnapshot.Unreadable(var reason) ->
+          new RegistrationStore.Snapshot(
+              new TreeMap<>(), new TreeSet<>(), List.of(Problem.error(reason)));
+      case DirectorySnapshot.Complete whole -> read(whole);
+    };
+  }
 
-    private RegistrationStore.Snapshot read(DirectorySnapshot.Complete whole) {
-        var nextKeys = byNode;
-        var nextRevoked = revoked;
-        var nextProblems = problemsByFile;
-        for (var file : whole.changedFiles(files)) {
-            var registration = RegisteredNode.NONE;
-            Problem problem = null;
-            try {
-                if (whole.files().containsKey(file)) {
-                    registration = RegisteredNode.parse(whole.text(file));
-                }
-            } catch (IOException | IllegalArgumentException invalid) {
-                problem =
-                        Problem.error(
-                                "registration %s is invalid: %s"
-                                        .formatted(file, invalid.getMessage()),
-                                "register the node again");
-            }
-            var node = file.substring(0, file.length() - RegistrationStore.SUFFIX.length());
-            nextKeys = nextKeys.with(node, registration.validKeys());
-            nextRevoked = nextRevoked.with(node, registration.isRevoked());
-            nextProblems = nextProblems.with(file, problem);
+  private RegistrationStore.Snapshot read(DirectorySnapshot.Complete whole) {
+    var nextKeys = byNode;
+    var nextRevoked = revoked;
+    var nextProblems = problemsByFile;
+    for (var file : whole.changedFiles(files)) {
+      var registration = RegisteredNode.NONE;
+      Problem problem = null;
+      try {
+        if (whole.files().containsKey(file)) {
+          registration = RegisteredNode.parse(whole.text(file));
         }
-        files = whole;
-        byNode = nextKeys;
-        revoked = nextRevoked;
-        problemsByFile = nextProblems;
-        var problems = new ArrayList<Problem>();
-        for (var file : whole.tooLong()) {
-            problems.add(
-                    Problem.error(
-                            "registration %s is too large to be a key file".formatted(file),
-                            "register the node again"));
-        }
-        problems.addAll(problemsByFile.values());
-        return new RegistrationStore.Snapshot(byNode, revoked, problems);
+      } catch (IOException | IllegalArgumentException invalid) {
+        problem =
+            Problem.error(
+                "registration %s is invalid: %s".formatted(file, invalid.getMessage()),
+                "register the node again");
+      }
+      var node = file.substring(0, file.length() - RegistrationStore.SUFFIX.length());
+      nextKeys = nextKeys.with(node, registration.validKeys());
+      nextRevoked = nextRevoked.with(node, registration.isRevoked());
+      nextProblems = nextProblems.with(file, problem);
     }
+    files = whole;
+    byNode = nextKeys;
+    revoked = nextRevoked;
+    problemsByFile = nextProblems;
+    var problems = new ArrayList<Problem>();
+    for (var file : whole.tooLong()) {
+      problems.add(
+          Problem.error(
+              "registration %s is too large to be a key file".formatted(file),
+              "register the node again"));
+    }
+    problems.addAll(problemsByFile.values());
+    return new RegistrationStore.Snapshot(byNode, revoked, problems);
+  }
 }

@@ -24,93 +24,90 @@ import java.util.function.Predicate;
  * unreadable, never as having fewer files.
  */
 public sealed interface DirectorySnapshot {
-    int MAX_ATTEMPTS = 5;
+  int MAX_ATTEMPTS = 5;
 
-    /** The maximum total size of the files that are read from a directory, in bytes. */
-    long BYTES_MAX = 32L << 20;
+  /** The maximum total size of the files that are read from a directory, in bytes. */
+  long BYTES_MAX = 32L << 20;
+
+  /**
+   * A snapshot that was read successfully.
+   *
+   * @param tooLong the names of the files that exceed the size limit for a manifest and were not
+   *     read
+   */
+  record Complete(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
+      implements DirectorySnapshot {
+    public static final Complete EMPTY = new Complete(new TreeMap<>(), new TreeSet<>());
+
+    public Complete {
+      files = Immutable.sortedMap(files);
+      tooLong = Immutable.sortedSet(tooLong);
+    }
+
+    /** Returns the names of the files that were added, removed or given other content. */
+    public SortedSet<String> changedFiles(Complete earlier) {
+      var names = new TreeSet<String>();
+      files.forEach((name, content) -> {
+        if (!Arrays.equals(content, earlier.files.get(name))) {
+          names.add(name);
+        }
+      });
+      earlier.files.keySet().stream().filter(name -> !files.containsKey(name)).forEach(names::add);
+      return names;
+    }
 
     /**
-     * A snapshot that was read successfully.
+     * Returns the content of a file as text.
      *
-     * @param tooLong the names of the files that exceed the size limit for a manifest and were not
-     *     read
+     * @throws CharacterCodingException if the content is not valid UTF-8
      */
-    record Complete(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
-            implements DirectorySnapshot {
-        public static final Complete EMPTY = new Complete(new TreeMap<>(), new TreeSet<>());
-
-        public Complete {
-            files = Immutable.sortedMap(files);
-            tooLong = Immutable.sortedSet(tooLong);
-        }
-
-        /** Returns the names of the files that were added, removed or given other content. */
-        public SortedSet<String> changedFiles(Complete earlier) {
-            var names = new TreeSet<String>();
-            files.forEach((name, content) -> {
-                if (!Arrays.equals(content, earlier.files.get(name))) {
-                    names.add(name);
-                }
-            });
-            earlier.files.keySet().stream()
-                    .filter(name -> !files.containsKey(name))
-                    .forEach(names::add);
-            return names;
-        }
-
-        /**
-         * Returns the content of a file as text.
-         *
-         * @throws CharacterCodingException if the content is not valid UTF-8
-         */
-        public String text(String name) throws CharacterCodingException {
-            byte[] bytes = files.getOrDefault(name, new byte[0]);
-            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-        }
+    public String text(String name) throws CharacterCodingException {
+      byte[] bytes = files.getOrDefault(name, new byte[0]);
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     }
+  }
 
-    /** A directory that could not be read, with the reason for display to users. */
-    record Unreadable(String reason) implements DirectorySnapshot {}
+  /** A directory that could not be read, with the reason for display to users. */
+  record Unreadable(String reason) implements DirectorySnapshot {}
 
-    /** Reads the files whose names match the filter. */
-    static DirectorySnapshot of(Path directory, Predicate<String> filter) {
-        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            try {
-                var before = DirectoryListing.of(directory, filter);
-                var files = new TreeMap<String, byte[]>();
-                var tooLong = new TreeSet<String>();
-                long totalBytes = 0;
-                for (var file : before.files().entrySet()) {
-                    long size = file.getValue().size();
-                    if (size > YamlField.LENGTH_MAX) {
-                        tooLong.add(file.getKey());
-                        continue;
-                    }
-                    totalBytes += size;
-                    if (totalBytes > BYTES_MAX) {
-                        return new Unreadable(
-                                ("%s contains more than %d MiB; remove the files"
-                                                + " that are not needed")
-                                        .formatted(directory, BYTES_MAX >> 20));
-                    }
-                    try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
-                        files.put(file.getKey(), content.readNBytes((int) size));
-                    }
-                }
-                if (before.equals(DirectoryListing.of(directory, filter))) {
-                    return new Complete(files, tooLong);
-                }
-            } catch (NoSuchFileException gone) {
-                if (!Files.isDirectory(directory)) {
-                    return new Unreadable(directory + " does not exist");
-                }
-            } catch (IOException failed) {
-                return new Unreadable("failed to read %s: %s".formatted(directory, failed));
-            }
+  /** Reads the files whose names match the filter. */
+  static DirectorySnapshot of(Path directory, Predicate<String> filter) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      try {
+        var before = DirectoryListing.of(directory, filter);
+        var files = new TreeMap<String, byte[]>();
+        var tooLong = new TreeSet<String>();
+        long totalBytes = 0;
+        for (var file : before.files().entrySet()) {
+          long size = file.getValue().size();
+          if (size > YamlField.LENGTH_MAX) {
+            tooLong.add(file.getKey());
+            continue;
+          }
+          totalBytes += size;
+          if (totalBytes > BYTES_MAX) {
+            return new Unreadable(
+                ("%s contains more than %d MiB; remove the files" + " that are not needed")
+                    .formatted(directory, BYTES_MAX >> 20));
+          }
+          try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
+            files.put(file.getKey(), content.readNBytes((int) size));
+          }
         }
-        return new Unreadable(
-                directory
-                        + " changed during every attempt to read it, or contains a broken"
-                        + " symbolic link");
+        if (before.equals(DirectoryListing.of(directory, filter))) {
+          return new Complete(files, tooLong);
+        }
+      } catch (NoSuchFileException gone) {
+        if (!Files.isDirectory(directory)) {
+          return new Unreadable(directory + " does not exist");
+        }
+      } catch (IOException failed) {
+        return new Unreadable("failed to read %s: %s".formatted(directory, failed));
+      }
     }
+    return new Unreadable(
+        directory
+            + " changed during every attempt to read it, or contains a broken"
+            + " symbolic link");
+  }
 }

@@ -20,74 +20,72 @@ import org.jspecify.annotations.Nullable;
  * Successive results share their unchanged declarations. Not thread-safe.
  */
 public final class IncrementalManifestReader {
-    private final ManifestDirectoryReader directory;
-    private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
-    private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> parsed =
-            PersistentSortedMap.empty();
+  private final ManifestDirectoryReader directory;
+  private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
+  private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> parsed =
+      PersistentSortedMap.empty();
 
-    /** The declarations of {@link #indexedFiles}, which declare no object twice. */
-    private SortedDeclarationList indexed = SortedDeclarationList.EMPTY;
+  /** The declarations of {@link #indexedFiles}, which declare no object twice. */
+  private SortedDeclarationList indexed = SortedDeclarationList.EMPTY;
 
-    private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> indexedFiles = parsed;
+  private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> indexedFiles = parsed;
 
-    public IncrementalManifestReader(ManifestDirectoryReader directory) {
-        this.directory = directory;
+  public IncrementalManifestReader(ManifestDirectoryReader directory) {
+    this.directory = directory;
+  }
+
+  /** Returns the same objects as {@link ManifestDirectoryReader#declared()}, in any order. */
+  public IntentSourceReadResult declared() {
+    return directory.declared(directory.snapshot(), this::parse);
+  }
+
+  private IntentSourceReadResult parse(DirectorySnapshot.Complete now) {
+    var next = parsed;
+    for (var file : now.changedFiles(files)) {
+      next = next.with(file, now.files().containsKey(file) ? parse(now, file) : null);
     }
-
-    /** Returns the same objects as {@link ManifestDirectoryReader#declared()}, in any order. */
-    public IntentSourceReadResult declared() {
-        return directory.declared(directory.snapshot(), this::parse);
+    parsed = next;
+    files = now;
+    var parts =
+        Immutable.concat(List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
+    var result =
+        new IntentSourceReadResult.Snapshot(
+            index(), parts.stream().flatMap(part -> part.rejections().stream()).toList());
+    if (result.declarations().size()
+            < parts.stream().mapToInt(part -> part.declarations().size()).sum()
+        || result.byTitle(IntentObjectKind.FABRIC).size() > 1) {
+      // The order of the files decides which of two declarations of an object is used.
+      return IntentSourceReadResult.Snapshot.concat(parts);
     }
+    indexed = (SortedDeclarationList) result.declarations();
+    indexedFiles = parsed;
+    return result;
+  }
 
-    private IntentSourceReadResult parse(DirectorySnapshot.Complete now) {
-        var next = parsed;
-        for (var file : now.changedFiles(files)) {
-            next = next.with(file, now.files().containsKey(file) ? parse(now, file) : null);
-        }
-        parsed = next;
-        files = now;
-        var parts =
-                Immutable.concat(
-                        List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
-        var result =
-                new IntentSourceReadResult.Snapshot(
-                        index(),
-                        parts.stream().flatMap(part -> part.rejections().stream()).toList());
-        if (result.declarations().size()
-                        < parts.stream().mapToInt(part -> part.declarations().size()).sum()
-                || result.byTitle(IntentObjectKind.FABRIC).size() > 1) {
-            // The order of the files decides which of two declarations of an object is used.
-            return IntentSourceReadResult.Snapshot.concat(parts);
-        }
-        indexed = (SortedDeclarationList) result.declarations();
-        indexedFiles = parsed;
-        return result;
-    }
+  /** Parses a file. Later stages retain unchanged declarations, so these are reused. */
+  private IntentSourceReadResult.Snapshot parse(DirectorySnapshot.Complete now, String file) {
+    var read = ManifestDirectoryReader.parse(now, file);
+    var declarations = new ArrayList<>(read.declarations());
+    declarations.replaceAll(each -> {
+      var known = indexed.withTitle(each.title());
+      return known != null && known.equals(each) ? known : each;
+    });
+    return new IntentSourceReadResult.Snapshot(declarations, read.rejections());
+  }
 
-    /** Parses a file. Later stages retain unchanged declarations, so these are reused. */
-    private IntentSourceReadResult.Snapshot parse(DirectorySnapshot.Complete now, String file) {
-        var read = ManifestDirectoryReader.parse(now, file);
-        var declarations = new ArrayList<>(read.declarations());
-        declarations.replaceAll(each -> {
-            var known = indexed.withTitle(each.title());
-            return known != null && known.equals(each) ? known : each;
-        });
-        return new IntentSourceReadResult.Snapshot(declarations, read.rejections());
-    }
+  /** Returns the declarations of all files, without those whose title is already used. */
+  private SortedDeclarationList index() {
+    var changes = new HashMap<String, @Nullable DeclaredObject>();
+    var changed = parsed.changedKeys(indexedFiles);
+    declarations(indexedFiles, changed).forEach(each -> changes.put(each.title(), null));
+    declarations(parsed, changed).forEach(each -> changes.put(each.title(), each));
+    return indexed.withChanges(changes);
+  }
 
-    /** Returns the declarations of all files, without those whose title is already used. */
-    private SortedDeclarationList index() {
-        var changes = new HashMap<String, @Nullable DeclaredObject>();
-        var changed = parsed.changedKeys(indexedFiles);
-        declarations(indexedFiles, changed).forEach(each -> changes.put(each.title(), null));
-        declarations(parsed, changed).forEach(each -> changes.put(each.title(), each));
-        return indexed.withChanges(changes);
-    }
-
-    private static Stream<DeclaredObject> declarations(
-            Map<String, IntentSourceReadResult.Snapshot> byFile, List<String> files) {
-        return files.stream()
-                .flatMap(file -> Stream.ofNullable(byFile.get(file)))
-                .flatMap(part -> part.declarations().stream());
-    }
+  private static Stream<DeclaredObject> declarations(
+      Map<String, IntentSourceReadResult.Snapshot> byFile, List<String> files) {
+    return files.stream()
+        .flatMap(file -> Stream.ofNullable(byFile.get(file)))
+        .flatMap(part -> part.declarations().stream());
+  }
 }

@@ -17,48 +17,48 @@ import org.slf4j.LoggerFactory;
  * node was not running.
  */
 public record AcceptedResourceVersionFile(Path path) {
-    private static final Logger LOG = LoggerFactory.getLogger(AcceptedResourceVersionFile.class);
-    private static final int LENGTH_MAX = 32;
+  private static final Logger LOG = LoggerFactory.getLogger(AcceptedResourceVersionFile.class);
+  private static final int LENGTH_MAX = 32;
 
-    /** Returns the file for the version up to which all changes of one kind were accepted. */
-    AcceptedResourceVersionFile of(IntentObjectKind kind) {
-        return new AcceptedResourceVersionFile(
-                path.resolveSibling(path.getFileName() + "." + kind.plural()));
-    }
+  /** Returns the file for the version up to which all changes of one kind were accepted. */
+  AcceptedResourceVersionFile of(IntentObjectKind kind) {
+    return new AcceptedResourceVersionFile(
+        path.resolveSibling(path.getFileName() + "." + kind.plural()));
+  }
 
-    /**
-     * Discards the accepted versions of the kinds for network policies. Otherwise an object whose
-     * stored copy was lost would be mistaken for an object from a restored backup.
-     */
-    public void forgetPolicyVersions() {
-        for (var kind : IntentObjectKind.values()) {
-            if (kind.isForPolicies() && of(kind).read() > 0) {
-                of(kind).write(0);
-            }
-        }
+  /**
+   * Discards the accepted versions of the kinds for network policies. Otherwise an object whose
+   * stored copy was lost would be mistaken for an object from a restored backup.
+   */
+  public void forgetPolicyVersions() {
+    for (var kind : IntentObjectKind.values()) {
+      if (kind.isForPolicies() && of(kind).read() > 0) {
+        of(kind).write(0);
+      }
     }
+  }
 
-    /** Returns the stored resource version, or 0 if it is unknown. */
-    long read() {
-        try {
-            return Files.exists(path)
-                    ? Long.parseLong(BoundedFileReader.text(path, LENGTH_MAX).strip())
-                    : 0;
-        } catch (IOException | NumberFormatException damaged) {
-            LOG.warn("failed to read {}, it will be rewritten: {}", path, damaged.getMessage());
-            return 0;
-        }
+  /** Returns the stored resource version, or 0 if it is unknown. */
+  long read() {
+    try {
+      return Files.exists(path)
+          ? Long.parseLong(BoundedFileReader.text(path, LENGTH_MAX).strip())
+          : 0;
+    } catch (IOException | NumberFormatException damaged) {
+      LOG.warn("failed to read {}, it will be rewritten: {}", path, damaged.getMessage());
+      return 0;
     }
+  }
 
-    /**
-     * Stores the resource version. A failure such as a full disk is only logged, because the intent
-     * is valid without this file.
-     */
-    void write(long version) {
-        try {
-            AtomicFile.write(path, version + "\n");
-        } catch (IOException full) {
-            LOG.warn("failed to write {}: {}", path, full.getMessage());
-        }
+  /**
+   * Stores the resource version. A failure such as a full disk is only logged, because the intent
+   * is valid without this file.
+   */
+  void write(long version) {
+    try {
+      AtomicFile.write(path, version + "\n");
+    } catch (IOException full) {
+      LOG.warn("failed to write {}: {}", path, full.getMessage());
     }
+  }
 }

@@ -12,47 +12,47 @@ import java.util.Deque;
  * deletion is always allowed; more are allowed up to a fraction of all objects.
  */
 public final class BulkDeletionLimit {
-    private final double fraction;
-    private final Duration window;
-    private final Deque<Instant> removals = new ArrayDeque<>();
+  private final double fraction;
+  private final Duration window;
+  private final Deque<Instant> removals = new ArrayDeque<>();
 
-    /**
-     * Creates the limit.
-     *
-     * @param fraction the fraction of all objects that may be deleted, from 0 to 1
-     * @param window the time window within which deletions are added up
-     */
-    BulkDeletionLimit(double fraction, Duration window) {
-        this.fraction = fraction;
-        this.window = window;
-    }
+  /**
+   * Creates the limit.
+   *
+   * @param fraction the fraction of all objects that may be deleted, from 0 to 1
+   * @param window the time window within which deletions are added up
+   */
+  BulkDeletionLimit(double fraction, Duration window) {
+    this.fraction = fraction;
+    this.window = window;
+  }
 
-    public static BulkDeletionLimit none() {
-        return new BulkDeletionLimit(1, Duration.ZERO);
-    }
+  public static BulkDeletionLimit none() {
+    return new BulkDeletionLimit(1, Duration.ZERO);
+  }
 
-    /** Returns whether the limit is disabled, so that deletions need not be batched. */
-    boolean isUnlimited() {
-        return fraction >= 1;
-    }
+  /** Returns whether the limit is disabled, so that deletions need not be batched. */
+  boolean isUnlimited() {
+    return fraction >= 1;
+  }
 
-    /**
-     * Returns whether the given number of objects may be deleted now, and records the deletions if
-     * so.
-     *
-     * @param present the number of existing objects, including those being deleted
-     */
-    boolean tryRemove(int count, int present, Instant now) {
-        while (!removals.isEmpty() && removals.getFirst().isBefore(now.minus(window))) {
-            removals.removeFirst();
-        }
-        int total = removals.size() + count;
-        if (total > Math.max(1, (int) (fraction * (present + removals.size())))) {
-            return false;
-        }
-        for (int i = 0; i < count; i++) {
-            removals.addLast(now);
-        }
-        return true;
+  /**
+   * Returns whether the given number of objects may be deleted now, and records the deletions if
+   * so.
+   *
+   * @param present the number of existing objects, including those being deleted
+   */
+  boolean tryRemove(int count, int present, Instant now) {
+    while (!removals.isEmpty() && removals.getFirst().isBefore(now.minus(window))) {
+      removals.removeFirst();
     }
+    int total = removals.size() + count;
+    if (total > Math.max(1, (int) (fraction * (present + removals.size())))) {
+      return false;
+    }
+    for (int i = 0; i < count; i++) {
+      removals.addLast(now);
+    }
+    return true;
+  }
 }

@@ -13,4 +13,4 @@ import io.selvedge.intent.IntentSourceReadResult;
  *     is absent
  */
 public record CachedObject(
-        String name, long version, IntentSourceReadResult.Snapshot declared, String confirmation) {}
+    String name, long version, IntentSourceReadResult.Snapshot declared, String confirmation) {}

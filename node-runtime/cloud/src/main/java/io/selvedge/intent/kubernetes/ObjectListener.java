@@ -17,92 +17,92 @@ import java.util.TreeMap;
  * reports them. Methods are called from multiple threads and must not block.
  */
 public interface ObjectListener {
-    ObjectListener NONE =
-            new ObjectListener() {
-                @Override
-                public void onUpdate(
-                        IntentObjectKind kind,
-                        GenericKubernetesResource object,
-                        IntentSourceReadResult.Snapshot declared) {}
-
-                @Override
-                public void onDelete(IntentObjectKind kind, String name) {}
-            };
-
-    /** Called when an object is listed, added or modified. */
-    void onUpdate(
+  ObjectListener NONE =
+      new ObjectListener() {
+        @Override
+        public void onUpdate(
             IntentObjectKind kind,
             GenericKubernetesResource object,
-            IntentSourceReadResult.Snapshot declared);
+            IntentSourceReadResult.Snapshot declared) {}
 
-    /**
-     * Called when the API server reports a deletion. It is not called for objects that were deleted
-     * while no watch was running.
-     */
-    void onDelete(IntentObjectKind kind, String name);
+        @Override
+        public void onDelete(IntentObjectKind kind, String name) {}
+      };
 
-    /**
-     * Called after a complete list, with the names of all objects of the kind. Each object has just
-     * been reported individually.
-     */
-    default void onList(IntentObjectKind kind, Set<String> names) {}
+  /** Called when an object is listed, added or modified. */
+  void onUpdate(
+      IntentObjectKind kind,
+      GenericKubernetesResource object,
+      IntentSourceReadResult.Snapshot declared);
 
-    /**
-     * Returns the problems of nodes that only the raw objects show, by node name. Each message
-     * starts with {@code node NAME}, and a semicolon separates the problem from its fix.
-     *
-     * @param joined the names of the nodes that have keys
-     */
-    default Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
-        return Map.of();
-    }
+  /**
+   * Called when the API server reports a deletion. It is not called for objects that were deleted
+   * while no watch was running.
+   */
+  void onDelete(IntentObjectKind kind, String name);
 
-    /** Returns whether the operator deploys the agents, which then join by themselves. */
-    default boolean deploysAgents() {
-        return false;
-    }
+  /**
+   * Called after a complete list, with the names of all objects of the kind. Each object has just
+   * been reported individually.
+   */
+  default void onList(IntentObjectKind kind, Set<String> names) {}
 
-    /** Sets a callback that runs whenever {@link #nodeProblems} may have a new result. */
-    default void onNodeProblemsChange(Runnable callback) {}
+  /**
+   * Returns the problems of nodes that only the raw objects show, by node name. Each message starts
+   * with {@code node NAME}, and a semicolon separates the problem from its fix.
+   *
+   * @param joined the names of the nodes that have keys
+   */
+  default Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
+    return Map.of();
+  }
 
-    /** Returns a listener that notifies this listener first and then the other. */
-    default ObjectListener andThen(ObjectListener other) {
-        var both = List.of(this, other);
-        return new ObjectListener() {
-            @Override
-            public void onUpdate(
-                    IntentObjectKind kind,
-                    GenericKubernetesResource object,
-                    IntentSourceReadResult.Snapshot declared) {
-                both.forEach(each -> each.onUpdate(kind, object, declared));
-            }
+  /** Returns whether the operator deploys the agents, which then join by themselves. */
+  default boolean deploysAgents() {
+    return false;
+  }
 
-            @Override
-            public void onDelete(IntentObjectKind kind, String name) {
-                both.forEach(each -> each.onDelete(kind, name));
-            }
+  /** Sets a callback that runs whenever {@link #nodeProblems} may have a new result. */
+  default void onNodeProblemsChange(Runnable callback) {}
 
-            @Override
-            public void onList(IntentObjectKind kind, Set<String> names) {
-                both.forEach(each -> each.onList(kind, names));
-            }
+  /** Returns a listener that notifies this listener first and then the other. */
+  default ObjectListener andThen(ObjectListener other) {
+    var both = List.of(this, other);
+    return new ObjectListener() {
+      @Override
+      public void onUpdate(
+          IntentObjectKind kind,
+          GenericKubernetesResource object,
+          IntentSourceReadResult.Snapshot declared) {
+        both.forEach(each -> each.onUpdate(kind, object, declared));
+      }
 
-            @Override
-            public Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
-                var problems = new TreeMap<String, Problem>();
-                both.forEach(each -> problems.putAll(each.nodeProblems(intent, joined)));
-                return problems;
-            }
+      @Override
+      public void onDelete(IntentObjectKind kind, String name) {
+        both.forEach(each -> each.onDelete(kind, name));
+      }
 
-            @Override
-            public boolean deploysAgents() {
-                return both.stream().anyMatch(ObjectListener::deploysAgents);
-            }
+      @Override
+      public void onList(IntentObjectKind kind, Set<String> names) {
+        both.forEach(each -> each.onList(kind, names));
+      }
 
-            @Override
-            public void onNodeProblemsChange(Runnable callback) {
-                both.forEach(each -> each.onNodeProblemsChange(callback));
-            }
-        };
-    }
+      @Override
+      public Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
+        var problems = new TreeMap<String, Problem>();
+        both.forEach(each -> problems.putAll(each.nodeProblems(intent, joined)));
+        return problems;
+      }
+
+      @Override
+      public boolean deploysAgents() {
+        return both.stream().anyMatch(ObjectListener::deploysAgents);
+      }
+
+      @Override
+      public void onNodeProblemsChange(Runnable callback) {
+        both.forEach(each -> each.onNodeProblemsChange(callback));
+      }
+    };
+  }
 }

@@ -8,36 +8,36 @@ import io.selvedge.intent.DeclaredObject;
  * Parses Calico's IPPool and IPAMBlock objects, which describe how Calico allocates pod addresses.
  */
 final class CalicoManifestParser {
-    /** The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node. */
-    private static final String HOST_PREFIX = "host:";
+  /** The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node. */
+  private static final String HOST_PREFIX = "host:";
 
-    private CalicoManifestParser() {}
+  private CalicoManifestParser() {}
 
-    static DeclaredObject block(YamlField document) throws ManifestException {
-        var name = name(document);
-        var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
-        var node = spec.text("affinity");
-        return new DeclaredObject.OfCalicoBlock(
-                ManifestValueParser.name(name),
-                name.location(),
-                node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
-                ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")),
-                document.usedManifest());
-    }
+  static DeclaredObject block(YamlField document) throws ManifestException {
+    var name = name(document);
+    var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
+    var node = spec.text("affinity");
+    return new DeclaredObject.OfCalicoBlock(
+        ManifestValueParser.name(name),
+        name.location(),
+        node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
+        ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")),
+        document.usedManifest());
+  }
 
-    static DeclaredObject pool(YamlField document) throws ManifestException {
-        var name = name(document);
-        var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
-        return new DeclaredObject.OfCalicoPool(
-                ManifestValueParser.name(name),
-                name.location(),
-                spec.flag("disabled", false)
-                        ? null
-                        : ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")),
-                document.usedManifest());
-    }
+  static DeclaredObject pool(YamlField document) throws ManifestException {
+    var name = name(document);
+    var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
+    return new DeclaredObject.OfCalicoPool(
+        ManifestValueParser.name(name),
+        name.location(),
+        spec.flag("disabled", false)
+            ? null
+            : ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")),
+        document.usedManifest());
+  }
 
-    private static YamlField name(YamlField document) throws ManifestException {
-        return document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
-    }
+  private static YamlField name(YamlField document) throws ManifestException {
+    return document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
+  }
 }

@@ -12,29 +12,29 @@ import java.util.HexFormat;
  * release, regardless of their source files and of the addresses to which host names resolve.
  */
 public final class IntentHash {
-    private LastGoodObjects current = LastGoodObjects.EMPTY;
+  private LastGoodObjects current = LastGoodObjects.EMPTY;
 
-    /** The sum of the hashes of the current objects, which one object can update. */
-    private long sum;
+  /** The sum of the hashes of the current objects, which one object can update. */
+  private long sum;
 
-    public static String of(LastGoodObjects good) {
-        return new IntentHash().update(good);
-    }
+  public static String of(LastGoodObjects good) {
+    return new IntentHash().update(good);
+  }
 
-    /** Returns the hash, and visits only the objects that changed since the previous call. */
-    String update(LastGoodObjects good) {
-        sum +=
-                good.changedKeys(current).stream()
-                        .mapToLong(key -> hash(good, key) - hash(current, key))
-                        .sum();
-        current = good;
-        return Digests.shortHex(Long.toString(sum));
-    }
+  /** Returns the hash, and visits only the objects that changed since the previous call. */
+  String update(LastGoodObjects good) {
+    sum +=
+        good.changedKeys(current).stream()
+            .mapToLong(key -> hash(good, key) - hash(current, key))
+            .sum();
+    current = good;
+    return Digests.shortHex(Long.toString(sum));
+  }
 
-    private static long hash(LastGoodObjects good, String key) {
-        var object = good.objects().get(key);
-        return object == null
-                ? 0
-                : HexFormat.fromHexDigitsToLong(Digests.shortHex(object.manifest().text()));
-    }
+  private static long hash(LastGoodObjects good, String key) {
+    var object = good.objects().get(key);
+    return object == null
+        ? 0
+        : HexFormat.fromHexDigitsToLong(Digests.shortHex(object.manifest().text()));
+  }
 }

@@ -33,168 +33,158 @@ import org.slf4j.LoggerFactory;
  * would lose its keys. Not thread-safe.
  */
 public final class LastGoodObjectsFile {
-    private static final Logger LOG = LoggerFactory.getLogger(LastGoodObjectsFile.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LastGoodObjectsFile.class);
 
-    private final Path path;
-    private final Path policyPath;
-    private final ChecksummedLog others;
-    private final ChecksummedLog policies;
+  private final Path path;
+  private final Path policyPath;
+  private final ChecksummedLog others;
+  private final ChecksummedLog policies;
 
-    /** The objects that this instance has last written to each file. */
-    private LastGoodObjects writtenOthers = LastGoodObjects.EMPTY;
+  /** The objects that this instance has last written to each file. */
+  private LastGoodObjects writtenOthers = LastGoodObjects.EMPTY;
 
-    private LastGoodObjects writtenPolicies = LastGoodObjects.EMPTY;
+  private LastGoodObjects writtenPolicies = LastGoodObjects.EMPTY;
 
-    /**
-     * The readable content of the files.
-     *
-     * @param damage the first error in the policy file, or null if that file is intact
-     */
-    record Content(LastGoodObjects objects, @Nullable String damage) {}
+  /**
+   * The readable content of the files.
+   *
+   * @param damage the first error in the policy file, or null if that file is intact
+   */
+  record Content(LastGoodObjects objects, @Nullable String damage) {}
 
-    public LastGoodObjectsFile(Path path) {
-        this.path = path;
-        policyPath = path.resolveSibling(path.getFileName() + ".policies");
-        others = new ChecksummedLog(path);
-        policies = new ChecksummedLog(policyPath);
+  public LastGoodObjectsFile(Path path) {
+    this.path = path;
+    policyPath = path.resolveSibling(path.getFileName() + ".policies");
+    others = new ChecksummedLog(path);
+    policies = new ChecksummedLog(policyPath);
+  }
+
+  Content read() {
+    var reader = new LineReader();
+    if (Files.exists(path)) {
+      var damage = others.read(false, reader::apply);
+      // A rewritten file ends with the hosts, so a file without them is truncated.
+      if (damage != null || reader.hosts == null) {
+        LOG.atError()
+            .addKeyValue("error", Objects.requireNonNullElse(damage, path + " is incomplete"))
+            .log(
+                "failed to read the last good manifests (the saved copy of the last"
+                    + " valid version); all manifests must be valid before"
+                    + " changes are applied");
+        reader = new LineReader();
+      }
     }
+    var damage = hasPolicies() ? policies.read(true, reader::apply) : null;
+    return new Content(
+        new LastGoodObjects(reader.objects, reader.hosts == null ? new TreeMap<>() : reader.hosts),
+        damage);
+  }
 
-    Content read() {
-        var reader = new LineReader();
-        if (Files.exists(path)) {
-            var damage = others.read(false, reader::apply);
-            // A rewritten file ends with the hosts, so a file without them is truncated.
-            if (damage != null || reader.hosts == null) {
-                LOG.atError()
-                        .addKeyValue(
-                                "error",
-                                Objects.requireNonNullElse(damage, path + " is incomplete"))
-                        .log(
-                                "failed to read the last good manifests (the saved copy of the last"
-                                        + " valid version); all manifests must be valid before"
-                                        + " changes are applied");
-                reader = new LineReader();
+  private static final class LineReader {
+    final SortedMap<String, DeclaredObject> objects = new TreeMap<>();
+    @Nullable SortedMap<String, List<IpAddress>> hosts;
+
+    /** Applies one line, and returns whether it is valid. */
+    boolean apply(String text) {
+      try {
+        var line = YamlField.of("", JsonCodec.read(text));
+        for (var change : line.items("changes")) {
+          var manifest = change.find("object");
+          if (manifest == null) {
+            objects.remove(change.text("deleted"));
+          } else {
+            var object =
+                ManifestReader.declaration(
+                    new UnvalidatedManifestObject(manifest.asDocumentOf(change.text("file"))),
+                    change.flag("kubernetes", false),
+                    _ -> {});
+            objects.put(object.key(), object);
+          }
+        }
+        var names = line.find("hosts");
+        if (names != null) {
+          hosts = new TreeMap<>();
+          for (var name : names.fields().keySet()) {
+            var addresses = new ArrayList<IpAddress>();
+            for (var item : names.items(name)) {
+              addresses.add(IpAddress.parse(item.text()));
             }
+            hosts.put(name, addresses);
+          }
         }
-        var damage = hasPolicies() ? policies.read(true, reader::apply) : null;
-        return new Content(
-                new LastGoodObjects(
-                        reader.objects, reader.hosts == null ? new TreeMap<>() : reader.hosts),
-                damage);
+        return true;
+      } catch (ManifestException | IllegalArgumentException _) {
+        return false;
+      }
     }
+  }
 
-    private static final class LineReader {
-        final SortedMap<String, DeclaredObject> objects = new TreeMap<>();
-        @Nullable SortedMap<String, List<IpAddress>> hosts;
+  /**
+   * Returns the file that records damage to the policy file, so that the damage is still known
+   * after that file was rewritten. An operator deletes it to accept the possible loss.
+   */
+  Path damageMarker() {
+    return path.resolveSibling(policyPath.getFileName() + ".damaged");
+  }
 
-        /** Applies one line, and returns whether it is valid. */
-        boolean apply(String text) {
-            try {
-                var line = YamlField.of("", JsonCodec.read(text));
-                for (var change : line.items("changes")) {
-                    var manifest = change.find("object");
-                    if (manifest == null) {
-                        objects.remove(change.text("deleted"));
-                    } else {
-                        var object =
-                                ManifestReader.declaration(
-                                        new UnvalidatedManifestObject(
-                                                manifest.asDocumentOf(change.text("file"))),
-                                        change.flag("kubernetes", false),
-                                        _ -> {});
-                        objects.put(object.key(), object);
-                    }
-                }
-                var names = line.find("hosts");
-                if (names != null) {
-                    hosts = new TreeMap<>();
-                    for (var name : names.fields().keySet()) {
-                        var addresses = new ArrayList<IpAddress>();
-                        for (var item : names.items(name)) {
-                            addresses.add(IpAddress.parse(item.text()));
-                        }
-                        hosts.put(name, addresses);
-                    }
-                }
-                return true;
-            } catch (ManifestException | IllegalArgumentException _) {
-                return false;
-            }
-        }
+  /** Returns whether the objects for network policies have been stored, even if there are none. */
+  boolean hasPolicies() {
+    return Files.exists(policyPath);
+  }
+
+  /** Stores the objects, if possible by appending the changes since the previous call. */
+  public void write(LastGoodObjects good) throws IOException {
+    policies.write(
+        () -> changes(writtenPolicies, good, true).map(each -> line(each, null)),
+        () -> changes(LastGoodObjects.EMPTY, good, true).map(each -> line(each, null)));
+    writtenPolicies = good;
+    others.write(
+        () -> {
+          // One line has all changes, so that an interrupted append cannot store a state
+          // in
+          // which two Nodes have the same pod CIDR.
+          var all = changes(writtenOthers, good, false).collect(Collectors.joining(","));
+          var hosts = good.hosts().equals(writtenOthers.hosts()) ? null : good.hosts();
+          return all.isEmpty() && hosts == null ? Stream.of() : Stream.of(line(all, hosts));
+        },
+        () ->
+            Stream.concat(
+                changes(LastGoodObjects.EMPTY, good, false).map(each -> line(each, null)),
+                Stream.of(line("", good.hosts()))));
+    writtenOthers = good;
+  }
+
+  private static Stream<String> changes(
+      LastGoodObjects before, LastGoodObjects now, boolean forPolicies) {
+    return now.changedKeys(before).stream()
+        .filter(key -> IntentObjectKind.isPolicyKey(key) == forPolicies)
+        .filter(key -> !change(before, key).equals(change(now, key)))
+        .map(key -> change(now, key));
+  }
+
+  private static String change(LastGoodObjects good, String key) {
+    var object = good.objects().get(key);
+    return object == null
+        ? "{\"deleted\":" + JsonCodec.write(key) + "}"
+        : "{\"file\":"
+            + JsonCodec.write(object.location().file())
+            + (object instanceof DeclaredObject.OfFabric fabric && fabric.fromKubernetes()
+                ? ",\"kubernetes\":true"
+                : "")
+            + ",\"object\":"
+            + object.manifest().text()
+            + "}";
+  }
+
+  private static String line(String changes, @Nullable Map<String, List<IpAddress>> hosts) {
+    var texts = new TreeMap<String, List<String>>();
+    if (hosts != null) {
+      hosts.forEach((name, all) -> texts.put(name, Texts.of(all)));
     }
-
-    /**
-     * Returns the file that records damage to the policy file, so that the damage is still known
-     * after that file was rewritten. An operator deletes it to accept the possible loss.
-     */
-    Path damageMarker() {
-        return path.resolveSibling(policyPath.getFileName() + ".damaged");
-    }
-
-    /**
-     * Returns whether the objects for network policies have been stored, even if there are none.
-     */
-    boolean hasPolicies() {
-        return Files.exists(policyPath);
-    }
-
-    /** Stores the objects, if possible by appending the changes since the previous call. */
-    public void write(LastGoodObjects good) throws IOException {
-        policies.write(
-                () -> changes(writtenPolicies, good, true).map(each -> line(each, null)),
-                () -> changes(LastGoodObjects.EMPTY, good, true).map(each -> line(each, null)));
-        writtenPolicies = good;
-        others.write(
-                () -> {
-                    // One line has all changes, so that an interrupted append cannot store a state
-                    // in
-                    // which two Nodes have the same pod CIDR.
-                    var all = changes(writtenOthers, good, false).collect(Collectors.joining(","));
-                    var hosts = good.hosts().equals(writtenOthers.hosts()) ? null : good.hosts();
-                    return all.isEmpty() && hosts == null
-                            ? Stream.of()
-                            : Stream.of(line(all, hosts));
-                },
-                () ->
-                        Stream.concat(
-                                changes(LastGoodObjects.EMPTY, good, false)
-                                        .map(each -> line(each, null)),
-                                Stream.of(line("", good.hosts()))));
-        writtenOthers = good;
-    }
-
-    private static Stream<String> changes(
-            LastGoodObjects before, LastGoodObjects now, boolean forPolicies) {
-        return now.changedKeys(before).stream()
-                .filter(key -> IntentObjectKind.isPolicyKey(key) == forPolicies)
-                .filter(key -> !change(before, key).equals(change(now, key)))
-                .map(key -> change(now, key));
-    }
-
-    private static String change(LastGoodObjects good, String key) {
-        var object = good.objects().get(key);
-        return object == null
-                ? "{\"deleted\":" + JsonCodec.write(key) + "}"
-                : "{\"file\":"
-                        + JsonCodec.write(object.location().file())
-                        + (object instanceof DeclaredObject.OfFabric fabric
-                                        && fabric.fromKubernetes()
-                                ? ",\"kubernetes\":true"
-                                : "")
-                        + ",\"object\":"
-                        + object.manifest().text()
-                        + "}";
-    }
-
-    private static String line(String changes, @Nullable Map<String, List<IpAddress>> hosts) {
-        var texts = new TreeMap<String, List<String>>();
-        if (hosts != null) {
-            hosts.forEach((name, all) -> texts.put(name, Texts.of(all)));
-        }
-        return "{\"changes\":["
-                + changes
-                + "]"
-                + (hosts == null ? "" : ",\"hosts\":" + JsonCodec.write(texts))
-                + "}";
-    }
+    return "{\"changes\":["
+        + changes
+        + "]"
+        + (hosts == null ? "" : ",\"hosts\":" + JsonCodec.write(texts))
+        + "}";
+  }
 }

@@ -10,20 +10,20 @@ import io.selvedge.intent.ValueWithLocation;
  * parsing up to the reader.
  */
 public final class ManifestException extends Exception {
-    private static final long serialVersionUID = 1L;
+  private static final long serialVersionUID = 1L;
 
-    private final transient ManifestError error;
+  private final transient ManifestError error;
 
-    ManifestException(ManifestError error) {
-        super(error.toString(), null, false, false);
-        this.error = error;
-    }
+  ManifestException(ManifestError error) {
+    super(error.toString(), null, false, false);
+    this.error = error;
+  }
 
-    ManifestException(ValueWithLocation<?> value, String problem, String fix) {
-        this(value.location().error(problem, fix));
-    }
+  ManifestException(ValueWithLocation<?> value, String problem, String fix) {
+    this(value.location().error(problem, fix));
+  }
 
-    public ManifestError error() {
-        return error;
-    }
+  public ManifestError error() {
+    return error;
+  }
 }

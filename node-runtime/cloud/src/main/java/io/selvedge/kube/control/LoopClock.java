@@ -11,24 +11,23 @@ import java.util.concurrent.TimeUnit;
 
 /** The monotonic clock on which a {@link ControlLoop} and its task measure and wait for delays. */
 public interface LoopClock extends InstantSource {
-    LoopClock SYSTEM =
-            new LoopClock() {
-                @Override
-                public Instant instant() {
-                    return MonotonicClock.CLOCK.instant();
-                }
+  LoopClock SYSTEM =
+      new LoopClock() {
+        @Override
+        public Instant instant() {
+          return MonotonicClock.CLOCK.instant();
+        }
 
-                @Override
-                public boolean tryAcquire(Semaphore signal, Duration timeout)
-                        throws InterruptedException {
-                    return signal.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
-                }
-            };
+        @Override
+        public boolean tryAcquire(Semaphore signal, Duration timeout) throws InterruptedException {
+          return signal.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        }
+      };
 
-    /** Waits for a permit, and returns false if the timeout expires first. */
-    boolean tryAcquire(Semaphore signal, Duration timeout) throws InterruptedException;
+  /** Waits for a permit, and returns false if the timeout expires first. */
+  boolean tryAcquire(Semaphore signal, Duration timeout) throws InterruptedException;
 
-    default void sleep(Duration duration) throws InterruptedException {
-        var _ = tryAcquire(new Semaphore(0), duration);
-    }
+  default void sleep(Duration duration) throws InterruptedException {
+    var _ = tryAcquire(new Semaphore(0), duration);
+  }
 }

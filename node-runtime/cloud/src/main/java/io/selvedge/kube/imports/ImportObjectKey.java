@@ -8,37 +8,37 @@ import java.util.Comparator;
 
 /** Identifies a Kubernetes object that is written for global services. */
 record ImportObjectKey(ImportObjectKind kind, String namespace, String name)
-        implements Comparable<ImportObjectKey> {
-    private static final Comparator<ImportObjectKey> ORDER =
-            Comparator.comparing(ImportObjectKey::kind)
-                    .thenComparing(ImportObjectKey::namespace)
-                    .thenComparing(ImportObjectKey::name);
+    implements Comparable<ImportObjectKey> {
+  private static final Comparator<ImportObjectKey> ORDER =
+      Comparator.comparing(ImportObjectKey::kind)
+          .thenComparing(ImportObjectKey::namespace)
+          .thenComparing(ImportObjectKey::name);
 
-    static ImportObjectKey of(ImportObjectKind kind, JsonNode object) {
-        return new ImportObjectKey(kind, KubeObjects.namespace(object), KubeObjects.name(object));
-    }
+  static ImportObjectKey of(ImportObjectKind kind, JsonNode object) {
+    return new ImportObjectKey(kind, KubeObjects.namespace(object), KubeObjects.name(object));
+  }
 
-    /** Returns the API path of all objects of this kind in this namespace. */
-    String collectionPath() {
-        return "%s/%s/namespaces/%s/%s"
-                .formatted(
-                        kind.apiVersion().contains("/") ? "/apis" : "/api",
-                        kind.apiVersion(),
-                        namespace,
-                        kind.plural());
-    }
+  /** Returns the API path of all objects of this kind in this namespace. */
+  String collectionPath() {
+    return "%s/%s/namespaces/%s/%s"
+        .formatted(
+            kind.apiVersion().contains("/") ? "/apis" : "/api",
+            kind.apiVersion(),
+            namespace,
+            kind.plural());
+  }
 
-    String path() {
-        return collectionPath() + "/" + name;
-    }
+  String path() {
+    return collectionPath() + "/" + name;
+  }
 
-    @Override
-    public int compareTo(ImportObjectKey other) {
-        return ORDER.compare(this, other);
-    }
+  @Override
+  public int compareTo(ImportObjectKey other) {
+    return ORDER.compare(this, other);
+  }
 
-    @Override
-    public String toString() {
-        return "%s %s/%s".formatted(kind.kindName(), namespace, name);
-    }
+  @Override
+  public String toString() {
+    return "%s %s/%s".formatted(kind.kindName(), namespace, name);
+  }
 }

@@ -40,373 +40,363 @@ import org.jspecify.annotations.Nullable;
  * names the resource version of a managed object. A foreign object is therefore never modified.
  */
 final class ImportReconciler {
-    /** The Service through which the cluster's CoreDNS reaches the zones of the cluster set. */
-    static final ImportObjectKey DNS_SERVICE =
-            new ImportObjectKey(
-                    ImportObjectKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
+  /** The Service through which the cluster's CoreDNS reaches the zones of the cluster set. */
+  static final ImportObjectKey DNS_SERVICE =
+      new ImportObjectKey(
+          ImportObjectKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
 
-    /** The number of objects per round, so that a large import does not delay a failover. */
-    private static final int BATCH_SIZE = 20;
+  /** The number of objects per round, so that a large import does not delay a failover. */
+  private static final int BATCH_SIZE = 20;
 
+  /**
+   * The time for which a Service outlives its export, so that its ClusterIP survives a brief gap,
+   * for example while another connector of the exporting cluster takes over.
+   */
+  private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
+
+  private final Map<String, List<ImportObjectKey>> keysByOwner = new LinkedHashMap<>();
+  private final SerializedKubeObjectMap desired = new SerializedKubeObjectMap();
+  private final SerializedKubeObjectMap live = new SerializedKubeObjectMap();
+  private final Set<String> namespaces = new HashSet<>();
+  private final ImportReconcileQueue changed = new ImportReconcileQueue();
+  private final ImportWriteFailures failures = new ImportWriteFailures();
+  private final Map<ImportObjectKey, Long> deleteAt = new HashMap<>();
+  private final NavigableSet<ImportObjectKey> withoutNamespace = new TreeSet<>();
+
+  /** The objects that were desired earlier in this run, until the desired state is complete. */
+  private final Set<ImportObjectKey> withdrawn = new HashSet<>();
+
+  private boolean complete;
+  private boolean watchesImports;
+
+  /** Sends requests to the API server. */
+  interface KubeApiWriter {
     /**
-     * The time for which a Service outlives its export, so that its ClusterIP survives a brief gap,
-     * for example while another connector of the exporting cluster takes over.
-     */
-    private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
-
-    private final Map<String, List<ImportObjectKey>> keysByOwner = new LinkedHashMap<>();
-    private final SerializedKubeObjectMap desired = new SerializedKubeObjectMap();
-    private final SerializedKubeObjectMap live = new SerializedKubeObjectMap();
-    private final Set<String> namespaces = new HashSet<>();
-    private final ImportReconcileQueue changed = new ImportReconcileQueue();
-    private final ImportWriteFailures failures = new ImportWriteFailures();
-    private final Map<ImportObjectKey, Long> deleteAt = new HashMap<>();
-    private final NavigableSet<ImportObjectKey> withoutNamespace = new TreeSet<>();
-
-    /** The objects that were desired earlier in this run, until the desired state is complete. */
-    private final Set<ImportObjectKey> withdrawn = new HashSet<>();
-
-    private boolean complete;
-    private boolean watchesImports;
-
-    /** Sends requests to the API server. */
-    interface KubeApiWriter {
-        /**
-         * Sends a request and returns the response.
-         *
-         * @throws KubernetesClientException if the request fails
-         */
-        ObjectNode send(String method, String path, JsonNode body);
-    }
-
-    /** Replaces the desired objects of one owner, such as a global service. */
-    void desire(String owner, Map<ImportObjectKey, ObjectNode> objects) {
-        var before =
-                objects.isEmpty()
-                        ? keysByOwner.remove(owner)
-                        : keysByOwner.put(owner, objects.keySet().stream().sorted().toList());
-        boolean inUse = objects.keySet().stream().anyMatch(live.keys()::contains);
-        for (var key : keysByOwner.getOrDefault(owner, List.of())) {
-            if (desired.put(key, Objects.requireNonNull(objects.get(key)))) {
-                markChanged(key, inUse);
-            }
-        }
-        for (var key : before == null ? List.<ImportObjectKey>of() : before) {
-            if (!objects.containsKey(key)) {
-                desired.keys().remove(key);
-                markChanged(key, inUse);
-                if (!complete) {
-                    withdrawn.add(key);
-                }
-            }
-        }
-    }
-
-    private void markChanged(ImportObjectKey key) {
-        markChanged(key, live.keys().contains(key) && desired.keys().contains(key));
-    }
-
-    /** Queues an object. It is in use if its import is desired and already has objects. */
-    private void markChanged(ImportObjectKey key, boolean inUse) {
-        Priority priority;
-        if (inUse && key.kind() == ImportObjectKind.SLICE) {
-            priority = Priority.ENDPOINTS;
-        } else if (live.keys().contains(key)) {
-            priority = Priority.UPDATE;
-        } else if (key.kind() == ImportObjectKind.SERVICE_IMPORT
-                && ServiceImportObjects.isPending(desired.get(key))) {
-            priority = Priority.INCOMPLETE;
-        } else {
-            priority = inUse ? Priority.UPDATE : Priority.CREATION;
-        }
-        changed.add(key, priority);
-    }
-
-    /** Queues the matching desired objects, so that those of one owner are adjacent. */
-    private void markDesired(Predicate<ImportObjectKey> filter) {
-        keysByOwner.values().stream()
-                .flatMap(List::stream)
-                .filter(filter)
-                .forEach(this::markChanged);
-    }
-
-    /**
-     * Allows the deletion of objects from an earlier run. Before this call, they may be missing
-     * from the desired state only because the node is still loading its records.
-     */
-    void markComplete() {
-        if (!complete) {
-            complete = true;
-            withdrawn.clear();
-            live.keys().forEach(this::markChanged);
-        }
-    }
-
-    /** Discards the live state, which the caller must report again before the next round. */
-    void reset() {
-        live.keys().clear();
-        namespaces.clear();
-        watchesImports = false;
-        markDesired(_ -> true);
-        withoutNamespace.forEach(this::markChanged);
-    }
-
-    /** Records a listed, modified or deleted object, unless a later version is already known. */
-    void observe(ImportObjectKind kind, ObjectNode object, boolean deleted) {
-        var key = ImportObjectKey.of(kind, object);
-        var known = live.get(key);
-        if (known == null
-                || version(object) > version(known)
-                || (deleted && version(object) == version(known))) {
-            store(key, deleted ? null : object);
-            markChanged(key, desired.keys().contains(key));
-        }
-    }
-
-    /** Records whether objects can be created in a namespace. */
-    void observeNamespace(String namespace, boolean usable) {
-        if (usable ? namespaces.add(namespace) : namespaces.remove(namespace)) {
-            markDesired(key -> key.namespace().equals(namespace));
-        }
-    }
-
-    boolean isEmpty() {
-        return desired.keys().isEmpty() && live.keys().isEmpty();
-    }
-
-    /** Returns whether the cluster has a global service, and not only {@link #DNS_SERVICE}. */
-    boolean hasGlobalServices() {
-        return desires(ImportObjectKind.GLOBAL_SERVICE) || desires(ImportObjectKind.SERVICE_IMPORT);
-    }
-
-    boolean desires(ImportObjectKind kind) {
-        var first = desired.keys().ceiling(new ImportObjectKey(kind, "", ""));
-        return first != null && first.kind() == kind;
-    }
-
-    /** Sets whether ServiceImports are watched. No ServiceImport is written while they are not. */
-    void setWatchesImports(boolean watched) {
-        watchesImports = watched;
-        if (watched) {
-            markDesired(key -> key.kind() == ImportObjectKind.SERVICE_IMPORT);
-        }
-    }
-
-    /** Returns the ClusterIP of {@link #DNS_SERVICE}, or an empty string if it does not exist. */
-    String dnsAddress() {
-        var service = live.get(DNS_SERVICE);
-        return service == null ? "" : service.at("/spec/clusterIP").asText();
-    }
-
-    /** Returns a message for each object that cannot be written, and for each missing namespace. */
-    SortedSet<String> problems() {
-        var problems = new TreeSet<String>();
-        // A cluster without global services needs no permissions for them.
-        failures.messages(hasGlobalServices()).forEach(problems::add);
-        problems.addAll(ImportWriteFailures.missingNamespaces(withoutNamespace));
-        return problems;
-    }
-
-    /**
-     * Writes a batch of changes, and returns whether more changes are waiting.
+     * Sends a request and returns the response.
      *
-     * @param millis the time of a monotonic clock
-     * @throws KubernetesClientException if the API server is unavailable
+     * @throws KubernetesClientException if the request fails
      */
-    boolean reconcile(KubeApiWriter api, long millis, Instant now) {
-        failures.due(millis).forEach(this::markChanged);
-        deleteAt.forEach((key, due) -> {
-            if (millis >= due && !failures.contains(key)) {
-                markChanged(key);
-            }
-        });
-        int written = 0;
-        while (!changed.isEmpty() && written < BATCH_SIZE) {
-            var key = changed.take();
-            boolean wasForeign = failures.isForeign(key);
-            try {
-                written += reconcile(api, key, millis, now) ? 1 : 0;
-                failures.remove(key);
-            } catch (KubernetesClientException failed) {
-                // A failing admission webhook causes an internal error for only some objects.
-                if (!KubeApiConnectionConfig.isObjectError(failed)
-                        && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
-                    markChanged(key);
-                    throw failed;
-                }
-                written++;
-                failures.add(key, failed, live.keys().contains(key), millis);
-            }
-            if (key.kind() == ImportObjectKind.SERVICE_IMPORT
-                    && wasForeign != failures.isForeign(key)) {
-                var derived = DerivedServiceNames.clusterSet(key.name());
-                markChanged(
-                        new ImportObjectKey(ImportObjectKind.SERVICE, key.namespace(), derived));
-                markSlicesChanged(key.namespace(), derived);
-            }
-        }
-        return !changed.isEmpty();
-    }
+    ObjectNode send(String method, String path, JsonNode body);
+  }
 
-    /** Reconciles one object, and returns whether it sent a request. */
-    private boolean reconcile(KubeApiWriter api, ImportObjectKey key, long millis, Instant now) {
-        var target = desired.get(key);
-        var existing = live.get(key);
-        var due = deleteAt.remove(key);
-        withoutNamespace.remove(key);
-        if (existing != null && KubeObjects.isTerminating(existing)) {
-            return false;
-        }
-        if (target == null) {
-            if (existing == null || !mayDelete(key, existing)) {
-                return false;
-            }
-            if (key.kind() == ImportObjectKind.SERVICE) {
-                long at = due == null ? millis + DELETION_DELAY.toMillis() : due;
-                deleteAt.put(key, at);
-                if (millis < at) {
-                    return false;
-                }
-            }
-            return delete(api, key, existing);
-        }
-        if (!namespaces.contains(key.namespace())) {
-            withoutNamespace.add(key);
-            return false;
-        }
-        // kube-proxy would add the endpoints to any Service with that name, even a foreign Service.
-        var service = GlobalServiceObjects.serviceOf(target);
-        if (!service.name().isEmpty()
-                && !live.keys().contains(service)
-                && !ServiceImportObjects.isHeadlessSlice(target)) {
-            return existing != null && delete(api, key, existing);
-        }
-        if (key.kind() == ImportObjectKind.SERVICE_IMPORT && !watchesImports) {
-            return false;
-        }
-        if (!complete
-                && existing != null
-                && ServiceImportObjects.forgetsAddresses(existing, target)) {
-            return false;
-        }
-        if (existing != null
-                && key.kind() == ImportObjectKind.SERVICE
-                && GlobalServiceObjects.needsReplacement(existing, target)) {
-            delete(api, key, existing);
-            markChanged(key, true); // A rejected deletion is retried only after its backoff.
-            return true;
-        }
-        var content = target.deepCopy();
-        var status = content.remove("status");
-        if (existing != null) {
-            content.remove("apiVersion"); // The CRD may serve only an earlier version.
-        }
-        if (key.kind() == ImportObjectKind.SERVICE_IMPORT && existing != null) {
-            ExportedMetadataCopier.removeWithdrawn(existing, content);
-        }
-        var owner = GlobalServiceObjects.ownerOf(target);
-        if (owner.kind() == ImportObjectKind.SERVICE_IMPORT && failures.isForeign(owner)) {
-            // The other implementation must not use these endpoints, but kube-proxy still needs
-            // them.
-            ServiceImportObjects.detach(content);
-        }
-        boolean differs = existing == null || !DesiredFieldMerger.matches(existing, content);
-        if (existing == null) {
-            existing =
-                    write(
-                            api,
-                            key,
-                            "POST",
-                            key.collectionPath(),
-                            DesiredFieldMerger.overlay(
-                                    JsonNodeFactory.instance.objectNode(), content));
-        } else if (differs) {
-            existing =
-                    write(
-                            api,
-                            key,
-                            "PUT",
-                            key.path(),
-                            DesiredFieldMerger.overlay(existing.deepCopy(), content));
-        }
-        return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now))
-                || differs;
+  /** Replaces the desired objects of one owner, such as a global service. */
+  void desire(String owner, Map<ImportObjectKey, ObjectNode> objects) {
+    var before =
+        objects.isEmpty()
+            ? keysByOwner.remove(owner)
+            : keysByOwner.put(owner, objects.keySet().stream().sorted().toList());
+    boolean inUse = objects.keySet().stream().anyMatch(live.keys()::contains);
+    for (var key : keysByOwner.getOrDefault(owner, List.of())) {
+      if (desired.put(key, Objects.requireNonNull(objects.get(key)))) {
+        markChanged(key, inUse);
+      }
     }
+    for (var key : before == null ? List.<ImportObjectKey>of() : before) {
+      if (!objects.containsKey(key)) {
+        desired.keys().remove(key);
+        markChanged(key, inUse);
+        if (!complete) {
+          withdrawn.add(key);
+        }
+      }
+    }
+  }
 
-    private boolean mayDelete(ImportObjectKey key, JsonNode existing) {
-        // The Corefile contains the address of the DNS Service, so that address must never change.
-        if (key.equals(DNS_SERVICE)) {
-            return false;
-        }
-        var owner = GlobalServiceObjects.ownerOf(existing);
-        var planned = key.kind() == ImportObjectKind.SLICE ? desired.get(owner) : null;
-        return complete
-                || withdrawn.contains(key)
-                || (planned != null
-                        && (owner.kind() != ImportObjectKind.SERVICE_IMPORT
-                                || ServiceImportObjects.listsSourceOf(planned, existing)));
-    }
+  private void markChanged(ImportObjectKey key) {
+    markChanged(key, live.keys().contains(key) && desired.keys().contains(key));
+  }
 
-    private boolean writeStatus(
-            KubeApiWriter api,
-            ImportObjectKey key,
-            ObjectNode existing,
-            ObjectNode status,
-            Instant now) {
-        long generation = existing.at("/metadata/generation").asLong();
-        if (key.kind() == ImportObjectKind.GLOBAL_SERVICE) {
-            status.put("observedGeneration", generation);
-        }
-        GlobalServiceObjects.stampConditions(
-                status.path("conditions"), existing.at("/status/conditions"), generation, now);
-        if (DesiredFieldMerger.matches(existing.path("status"), status)) {
-            return false;
-        }
-        var object = existing.deepCopy();
-        DesiredFieldMerger.overlay(object.putObject("status"), status);
-        write(api, key, "PUT", key.path() + "/status", object);
-        return true;
+  /** Queues an object. It is in use if its import is desired and already has objects. */
+  private void markChanged(ImportObjectKey key, boolean inUse) {
+    Priority priority;
+    if (inUse && key.kind() == ImportObjectKind.SLICE) {
+      priority = Priority.ENDPOINTS;
+    } else if (live.keys().contains(key)) {
+      priority = Priority.UPDATE;
+    } else if (key.kind() == ImportObjectKind.SERVICE_IMPORT
+        && ServiceImportObjects.isPending(desired.get(key))) {
+      priority = Priority.INCOMPLETE;
+    } else {
+      priority = inUse ? Priority.UPDATE : Priority.CREATION;
     }
+    changed.add(key, priority);
+  }
 
-    private ObjectNode write(
-            KubeApiWriter api, ImportObjectKey key, String method, String path, ObjectNode object) {
-        var stored = api.send(method, path, object);
-        store(key, stored);
-        return stored;
-    }
+  /** Queues the matching desired objects, so that those of one owner are adjacent. */
+  private void markDesired(Predicate<ImportObjectKey> filter) {
+    keysByOwner.values().stream().flatMap(List::stream).filter(filter).forEach(this::markChanged);
+  }
 
-    private boolean delete(KubeApiWriter api, ImportObjectKey key, JsonNode existing) {
-        var options = JsonNodeFactory.instance.objectNode();
-        options.putObject("preconditions")
-                .put("uid", existing.at("/metadata/uid").asText())
-                .put("resourceVersion", existing.at("/metadata/resourceVersion").asText());
-        try {
-            api.send("DELETE", key.path(), options);
-        } catch (KubernetesClientException failed) {
-            if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
-                throw failed;
-            }
-        }
-        store(key, null);
-        return true;
+  /**
+   * Allows the deletion of objects from an earlier run. Before this call, they may be missing from
+   * the desired state only because the node is still loading its records.
+   */
+  void markComplete() {
+    if (!complete) {
+      complete = true;
+      withdrawn.clear();
+      live.keys().forEach(this::markChanged);
     }
+  }
 
-    private void store(ImportObjectKey key, @Nullable ObjectNode object) {
-        boolean existed = live.keys().remove(key);
-        if (object != null) {
-            object.withObject("/metadata").remove("managedFields");
-            live.put(key, object);
-        }
-        if (key.kind() == ImportObjectKind.SERVICE && existed == (object == null)) {
-            markSlicesChanged(key.namespace(), key.name());
-        }
-    }
+  /** Discards the live state, which the caller must report again before the next round. */
+  void reset() {
+    live.keys().clear();
+    namespaces.clear();
+    watchesImports = false;
+    markDesired(_ -> true);
+    withoutNamespace.forEach(this::markChanged);
+  }
 
-    private void markSlicesChanged(String namespace, String service) {
-        desired.keys()
-                .subSet(
-                        new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "-"),
-                        new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "."))
-                .forEach(slice -> markChanged(slice, true));
+  /** Records a listed, modified or deleted object, unless a later version is already known. */
+  void observe(ImportObjectKind kind, ObjectNode object, boolean deleted) {
+    var key = ImportObjectKey.of(kind, object);
+    var known = live.get(key);
+    if (known == null
+        || version(object) > version(known)
+        || (deleted && version(object) == version(known))) {
+      store(key, deleted ? null : object);
+      markChanged(key, desired.keys().contains(key));
     }
+  }
+
+  /** Records whether objects can be created in a namespace. */
+  void observeNamespace(String namespace, boolean usable) {
+    if (usable ? namespaces.add(namespace) : namespaces.remove(namespace)) {
+      markDesired(key -> key.namespace().equals(namespace));
+    }
+  }
+
+  boolean isEmpty() {
+    return desired.keys().isEmpty() && live.keys().isEmpty();
+  }
+
+  /** Returns whether the cluster has a global service, and not only {@link #DNS_SERVICE}. */
+  boolean hasGlobalServices() {
+    return desires(ImportObjectKind.GLOBAL_SERVICE) || desires(ImportObjectKind.SERVICE_IMPORT);
+  }
+
+  boolean desires(ImportObjectKind kind) {
+    var first = desired.keys().ceiling(new ImportObjectKey(kind, "", ""));
+    return first != null && first.kind() == kind;
+  }
+
+  /** Sets whether ServiceImports are watched. No ServiceImport is written while they are not. */
+  void setWatchesImports(boolean watched) {
+    watchesImports = watched;
+    if (watched) {
+      markDesired(key -> key.kind() == ImportObjectKind.SERVICE_IMPORT);
+    }
+  }
+
+  /** Returns the ClusterIP of {@link #DNS_SERVICE}, or an empty string if it does not exist. */
+  String dnsAddress() {
+    var service = live.get(DNS_SERVICE);
+    return service == null ? "" : service.at("/spec/clusterIP").asText();
+  }
+
+  /** Returns a message for each object that cannot be written, and for each missing namespace. */
+  SortedSet<String> problems() {
+    var problems = new TreeSet<String>();
+    // A cluster without global services needs no permissions for them.
+    failures.messages(hasGlobalServices()).forEach(problems::add);
+    problems.addAll(ImportWriteFailures.missingNamespaces(withoutNamespace));
+    return problems;
+  }
+
+  /**
+   * Writes a batch of changes, and returns whether more changes are waiting.
+   *
+   * @param millis the time of a monotonic clock
+   * @throws KubernetesClientException if the API server is unavailable
+   */
+  boolean reconcile(KubeApiWriter api, long millis, Instant now) {
+    failures.due(millis).forEach(this::markChanged);
+    deleteAt.forEach((key, due) -> {
+      if (millis >= due && !failures.contains(key)) {
+        markChanged(key);
+      }
+    });
+    int written = 0;
+    while (!changed.isEmpty() && written < BATCH_SIZE) {
+      var key = changed.take();
+      boolean wasForeign = failures.isForeign(key);
+      try {
+        written += reconcile(api, key, millis, now) ? 1 : 0;
+        failures.remove(key);
+      } catch (KubernetesClientException failed) {
+        // A failing admission webhook causes an internal error for only some objects.
+        if (!KubeApiConnectionConfig.isObjectError(failed)
+            && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
+          markChanged(key);
+          throw failed;
+        }
+        written++;
+        failures.add(key, failed, live.keys().contains(key), millis);
+      }
+      if (key.kind() == ImportObjectKind.SERVICE_IMPORT && wasForeign != failures.isForeign(key)) {
+        var derived = DerivedServiceNames.clusterSet(key.name());
+        markChanged(new ImportObjectKey(ImportObjectKind.SERVICE, key.namespace(), derived));
+        markSlicesChanged(key.namespace(), derived);
+      }
+    }
+    return !changed.isEmpty();
+  }
+
+  /** Reconciles one object, and returns whether it sent a request. */
+  private boolean reconcile(KubeApiWriter api, ImportObjectKey key, long millis, Instant now) {
+    var target = desired.get(key);
+    var existing = live.get(key);
+    var due = deleteAt.remove(key);
+    withoutNamespace.remove(key);
+    if (existing != null && KubeObjects.isTerminating(existing)) {
+      return false;
+    }
+    if (target == null) {
+      if (existing == null || !mayDelete(key, existing)) {
+        return false;
+      }
+      if (key.kind() == ImportObjectKind.SERVICE) {
+        long at = due == null ? millis + DELETION_DELAY.toMillis() : due;
+        deleteAt.put(key, at);
+        if (millis < at) {
+          return false;
+        }
+      }
+      return delete(api, key, existing);
+    }
+    if (!namespaces.contains(key.namespace())) {
+      withoutNamespace.add(key);
+      return false;
+    }
+    // kube-proxy would add the endpoints to any Service with that name, even a foreign Service.
+    var service = GlobalServiceObjects.serviceOf(target);
+    if (!service.name().isEmpty()
+        && !live.keys().contains(service)
+        && !ServiceImportObjects.isHeadlessSlice(target)) {
+      return existing != null && delete(api, key, existing);
+    }
+    if (key.kind() == ImportObjectKind.SERVICE_IMPORT && !watchesImports) {
+      return false;
+    }
+    if (!complete && existing != null && ServiceImportObjects.forgetsAddresses(existing, target)) {
+      return false;
+    }
+    if (existing != null
+        && key.kind() == ImportObjectKind.SERVICE
+        && GlobalServiceObjects.needsReplacement(existing, target)) {
+      delete(api, key, existing);
+      markChanged(key, true); // A rejected deletion is retried only after its backoff.
+      return true;
+    }
+    var content = target.deepCopy();
+    var status = content.remove("status");
+    if (existing != null) {
+      content.remove("apiVersion"); // The CRD may serve only an earlier version.
+    }
+    if (key.kind() == ImportObjectKind.SERVICE_IMPORT && existing != null) {
+      ExportedMetadataCopier.removeWithdrawn(existing, content);
+    }
+    var owner = GlobalServiceObjects.ownerOf(target);
+    if (owner.kind() == ImportObjectKind.SERVICE_IMPORT && failures.isForeign(owner)) {
+      // The other implementation must not use these endpoints, but kube-proxy still needs
+      // them.
+      ServiceImportObjects.detach(content);
+    }
+    boolean differs = existing == null || !DesiredFieldMerger.matches(existing, content);
+    if (existing == null) {
+      existing =
+          write(
+              api,
+              key,
+              "POST",
+              key.collectionPath(),
+              DesiredFieldMerger.overlay(JsonNodeFactory.instance.objectNode(), content));
+    } else if (differs) {
+      existing =
+          write(
+              api,
+              key,
+              "PUT",
+              key.path(),
+              DesiredFieldMerger.overlay(existing.deepCopy(), content));
+    }
+    return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now))
+        || differs;
+  }
+
+  private boolean mayDelete(ImportObjectKey key, JsonNode existing) {
+    // The Corefile contains the address of the DNS Service, so that address must never change.
+    if (key.equals(DNS_SERVICE)) {
+      return false;
+    }
+    var owner = GlobalServiceObjects.ownerOf(existing);
+    var planned = key.kind() == ImportObjectKind.SLICE ? desired.get(owner) : null;
+    return complete
+        || withdrawn.contains(key)
+        || (planned != null
+            && (owner.kind() != ImportObjectKind.SERVICE_IMPORT
+                || ServiceImportObjects.listsSourceOf(planned, existing)));
+  }
+
+  private boolean writeStatus(
+      KubeApiWriter api, ImportObjectKey key, ObjectNode existing, ObjectNode status, Instant now) {
+    long generation = existing.at("/metadata/generation").asLong();
+    if (key.kind() == ImportObjectKind.GLOBAL_SERVICE) {
+      status.put("observedGeneration", generation);
+    }
+    GlobalServiceObjects.stampConditions(
+        status.path("conditions"), existing.at("/status/conditions"), generation, now);
+    if (DesiredFieldMerger.matches(existing.path("status"), status)) {
+      return false;
+    }
+    var object = existing.deepCopy();
+    DesiredFieldMerger.overlay(object.putObject("status"), status);
+    write(api, key, "PUT", key.path() + "/status", object);
+    return true;
+  }
+
+  private ObjectNode write(
+      KubeApiWriter api, ImportObjectKey key, String method, String path, ObjectNode object) {
+    var stored = api.send(method, path, object);
+    store(key, stored);
+    return stored;
+  }
+
+  private boolean delete(KubeApiWriter api, ImportObjectKey key, JsonNode existing) {
+    var options = JsonNodeFactory.instance.objectNode();
+    options
+        .putObject("preconditions")
+        .put("uid", existing.at("/metadata/uid").asText())
+        .put("resourceVersion", existing.at("/metadata/resourceVersion").asText());
+    try {
+      api.send("DELETE", key.path(), options);
+    } catch (KubernetesClientException failed) {
+      if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+        throw failed;
+      }
+    }
+    store(key, null);
+    return true;
+  }
+
+  private void store(ImportObjectKey key, @Nullable ObjectNode object) {
+    boolean existed = live.keys().remove(key);
+    if (object != null) {
+      object.withObject("/metadata").remove("managedFields");
+      live.put(key, object);
+    }
+    if (key.kind() == ImportObjectKind.SERVICE && existed == (object == null)) {
+      markSlicesChanged(key.namespace(), key.name());
+    }
+  }
+
+  private void markSlicesChanged(String namespace, String service) {
+    desired
+        .keys()
+        .subSet(
+            new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "-"),
+            new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "."))
+        .forEach(slice -> markChanged(slice, true));
+  }
 }

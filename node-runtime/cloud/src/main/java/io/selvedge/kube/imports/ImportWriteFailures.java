@@ -19,86 +19,85 @@ import java.util.stream.Stream;
  * monotonic clock. Not thread-safe.
  */
 final class ImportWriteFailures {
-    /** The fix for a request that the API server forbids. */
-    static final String PERMISSION_HINT =
-            "global services need this permission for their ClusterIPs and for the DNS of cloud pods:"
-                    + " set the Helm value globalServices.writeObjects to true, or without Helm apply the directory rbac of the chart";
+  /** The fix for a request that the API server forbids. */
+  static final String PERMISSION_HINT =
+      "global services need this permission for their ClusterIPs and for the DNS of cloud pods: set"
+          + " the Helm value globalServices.writeObjects to true, or without Helm apply the"
+          + " directory rbac of the chart";
 
-    private static final Backoff RETRIES =
-            Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
+  private static final Backoff RETRIES =
+      Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
-    private final Map<ImportObjectKey, Failure> failures = new TreeMap<>();
+  private final Map<ImportObjectKey, Failure> failures = new TreeMap<>();
 
-    private record Failure(
-            String message, boolean forbidden, boolean foreign, Backoff backoff, long retryAt) {}
+  private record Failure(
+      String message, boolean forbidden, boolean foreign, Backoff backoff, long retryAt) {}
 
-    /**
-     * Records a rejected write.
-     *
-     * @param exists whether a managed object with that key exists
-     */
-    void add(ImportObjectKey key, KubernetesClientException failed, boolean exists, long millis) {
-        var before = failures.get(key);
-        var backoff = before == null ? RETRIES : before.backoff().doubled();
-        boolean foreign = failed.getCode() == HttpURLConnection.HTTP_CONFLICT && !exists;
-        var message =
-                foreign
-                        ? "%s exists but is not managed by Selvedge: delete it, so that Selvedge can create it"
-                                .formatted(key)
-                        : "failed to write %s: %s"
-                                .formatted(
-                                        key,
-                                        KubeApiConnectionConfig.describe(failed, PERMISSION_HINT));
-        boolean forbidden = failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
-        long retryAt = millis + backoff.pause().toMillis();
-        failures.put(key, new Failure(message, forbidden, foreign, backoff, retryAt));
+  /**
+   * Records a rejected write.
+   *
+   * @param exists whether a managed object with that key exists
+   */
+  void add(ImportObjectKey key, KubernetesClientException failed, boolean exists, long millis) {
+    var before = failures.get(key);
+    var backoff = before == null ? RETRIES : before.backoff().doubled();
+    boolean foreign = failed.getCode() == HttpURLConnection.HTTP_CONFLICT && !exists;
+    var message =
+        foreign
+            ? "%s exists but is not managed by Selvedge: delete it, so that Selvedge can create it"
+                .formatted(key)
+            : "failed to write %s: %s"
+                .formatted(key, KubeApiConnectionConfig.describe(failed, PERMISSION_HINT));
+    boolean forbidden = failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
+    long retryAt = millis + backoff.pause().toMillis();
+    failures.put(key, new Failure(message, forbidden, foreign, backoff, retryAt));
+  }
+
+  void remove(ImportObjectKey key) {
+    failures.remove(key);
+  }
+
+  boolean contains(ImportObjectKey key) {
+    return failures.containsKey(key);
+  }
+
+  /** Returns whether an object that Selvedge does not manage has this key. */
+  boolean isForeign(ImportObjectKey key) {
+    var failure = failures.get(key);
+    return failure != null && failure.foreign();
+  }
+
+  /** Returns the objects whose write may be attempted again. */
+  Stream<ImportObjectKey> due(long millis) {
+    return failures.entrySet().stream()
+        .filter(each -> millis >= each.getValue().retryAt())
+        .map(Map.Entry::getKey);
+  }
+
+  /**
+   * Returns a message for each repeated failure. A first failure is usually a conflict with a
+   * change that the watch is about to report.
+   */
+  Stream<String> messages(boolean includesForbidden) {
+    return failures.values().stream()
+        .filter(failure -> !failure.backoff().equals(RETRIES))
+        .filter(failure -> includesForbidden || !failure.forbidden())
+        .map(Failure::message);
+  }
+
+  /** Returns a message for each namespace of the objects whose namespace does not exist. */
+  static List<String> missingNamespaces(NavigableSet<ImportObjectKey> keys) {
+    var messages = new ArrayList<String>();
+    // Only the first key of each kind and namespace is visited, because each round calls this.
+    for (var key = keys.isEmpty() ? null : keys.first();
+        key != null;
+        key = keys.ceiling(new ImportObjectKey(key.kind(), key.namespace() + "\0", ""))) {
+      messages.add(
+          ("the global services of namespace %s have no objects and no ClusterIP, because"
+                  + " that namespace does not exist in this cluster or is being"
+                  + " deleted: run 'kubectl create namespace %1$s' to use them")
+              .formatted(key.namespace()));
     }
-
-    void remove(ImportObjectKey key) {
-        failures.remove(key);
-    }
-
-    boolean contains(ImportObjectKey key) {
-        return failures.containsKey(key);
-    }
-
-    /** Returns whether an object that Selvedge does not manage has this key. */
-    boolean isForeign(ImportObjectKey key) {
-        var failure = failures.get(key);
-        return failure != null && failure.foreign();
-    }
-
-    /** Returns the objects whose write may be attempted again. */
-    Stream<ImportObjectKey> due(long millis) {
-        return failures.entrySet().stream()
-                .filter(each -> millis >= each.getValue().retryAt())
-                .map(Map.Entry::getKey);
-    }
-
-    /**
-     * Returns a message for each repeated failure. A first failure is usually a conflict with a
-     * change that the watch is about to report.
-     */
-    Stream<String> messages(boolean includesForbidden) {
-        return failures.values().stream()
-                .filter(failure -> !failure.backoff().equals(RETRIES))
-                .filter(failure -> includesForbidden || !failure.forbidden())
-                .map(Failure::message);
-    }
-
-    /** Returns a message for each namespace of the objects whose namespace does not exist. */
-    static List<String> missingNamespaces(NavigableSet<ImportObjectKey> keys) {
-        var messages = new ArrayList<String>();
-        // Only the first key of each kind and namespace is visited, because each round calls this.
-        for (var key = keys.isEmpty() ? null : keys.first();
-                key != null;
-                key = keys.ceiling(new ImportObjectKey(key.kind(), key.namespace() + "\0", ""))) {
-            messages.add(
-                    ("the global services of namespace %s have no objects and no ClusterIP, because"
-                                    + " that namespace does not exist in this cluster or is being"
-                                    + " deleted: run 'kubectl create namespace %1$s' to use them")
-                            .formatted(key.namespace()));
-        }
-        return messages;
-    }
+    return messages;
+  }
 }

@@ -28,55 +28,53 @@ import org.jspecify.annotations.Nullable;
  */
 final class SerializedKubeObjectMap {
 
-    private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
-    private final Map<ImportObjectKind, byte[]> dictionaries =
-            new EnumMap<>(ImportObjectKind.class);
+  private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
+  private final Map<ImportObjectKind, byte[]> dictionaries = new EnumMap<>(ImportObjectKind.class);
 
-    /** Stores a copy of the object, and returns whether its text differs from the previous one. */
-    boolean put(ImportObjectKey key, ObjectNode object) {
-        try {
-            var text = KubeApiClient.JSON.writeValueAsBytes(object);
-            var compressed = compress(text, dictionaries.computeIfAbsent(key.kind(), _ -> text));
-            return !Arrays.equals(compressed, objects.put(key, compressed));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+  /** Stores a copy of the object, and returns whether its text differs from the previous one. */
+  boolean put(ImportObjectKey key, ObjectNode object) {
+    try {
+      var text = KubeApiClient.JSON.writeValueAsBytes(object);
+      var compressed = compress(text, dictionaries.computeIfAbsent(key.kind(), _ -> text));
+      return !Arrays.equals(compressed, objects.put(key, compressed));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+  }
 
-    private static byte[] compress(byte[] text, byte[] dictionary) throws IOException {
-        var result = new ByteArrayOutputStream();
-        try (var deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
-                var stream = new DeflaterOutputStream(result, deflater)) {
-            deflater.setDictionary(dictionary);
-            stream.write(text);
-        }
-        return result.toByteArray();
+  private static byte[] compress(byte[] text, byte[] dictionary) throws IOException {
+    var result = new ByteArrayOutputStream();
+    try (var deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
+        var stream = new DeflaterOutputStream(result, deflater)) {
+      deflater.setDictionary(dictionary);
+      stream.write(text);
     }
+    return result.toByteArray();
+  }
 
-    /** Returns a copy of the object, or null if there is none. */
-    @Nullable ObjectNode get(ImportObjectKey key) {
-        var compressed = objects.get(key);
-        if (compressed == null) {
-            return null;
-        }
-        try (var inflater = new Inflater(true)) {
-            inflater.setDictionary(Objects.requireNonNull(dictionaries.get(key.kind())));
-            return (ObjectNode)
-                    KubeApiClient.JSON.readTree(
-                            new InflaterInputStream(
-                                    new ByteArrayInputStream(compressed), inflater));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+  /** Returns a copy of the object, or null if there is none. */
+  @Nullable ObjectNode get(ImportObjectKey key) {
+    var compressed = objects.get(key);
+    if (compressed == null) {
+      return null;
     }
+    try (var inflater = new Inflater(true)) {
+      inflater.setDictionary(Objects.requireNonNull(dictionaries.get(key.kind())));
+      return (ObjectNode)
+          KubeApiClient.JSON.readTree(
+              new InflaterInputStream(new ByteArrayInputStream(compressed), inflater));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
-    /** Returns the number of bytes that the compressed objects occupy. */
-    long storedBytes() {
-        return objects.values().stream().mapToLong(each -> each.length).sum();
-    }
+  /** Returns the number of bytes that the compressed objects occupy. */
+  long storedBytes() {
+    return objects.values().stream().mapToLong(each -> each.length).sum();
+  }
 
-    /** Returns a view of the keys. Removing a key removes its object. */
-    NavigableSet<ImportObjectKey> keys() {
-        return objects.navigableKeySet();
-    }
+  /** Returns a view of the keys. Removing a key removes its object. */
+  NavigableSet<ImportObjectKey> keys() {
+    return objects.navigableKeySet();
+  }
 }

@@ -18,100 +18,95 @@ import org.jspecify.annotations.Nullable;
  * Multi-Cluster Services API defines (KEP-1645). Has no side effects.
  */
 final class ServiceExportConditions {
-    private static final String PENDING = "Pending";
-    private static final Problem NO_CONFLICTS =
-            new Problem("NoConflicts", "no other export of this Service differs from this export");
+  private static final String PENDING = "Pending";
+  private static final Problem NO_CONFLICTS =
+      new Problem("NoConflicts", "no other export of this Service differs from this export");
 
-    private ServiceExportConditions() {}
+  private ServiceExportConditions() {}
 
-    /**
-     * Returns the conditions, without their times and generations.
-     *
-     * @param id the {@code namespace/name} of the ServiceExport
-     * @param error the error in the ServiceExport itself, or an empty string
-     * @param service the Service of that name in the intent, or null
-     * @param planned the import of that name, or null
-     * @param exportFailure the reason why other clusters cannot use the Service, or null
-     */
-    static ArrayNode of(
-            String id,
-            String error,
-            @Nullable ServiceSpec service,
-            @Nullable PlannedServiceImport planned,
-            @Nullable String exportFailure) {
-        var conditions = JsonNodeFactory.instance.arrayNode();
-        var invalid = error.isEmpty() ? invalidity(id, service) : new Problem("InvalidSpec", error);
-        GlobalServiceObjects.addCondition(
-                conditions,
-                "Valid",
-                invalid == null,
-                invalid == null ? new Problem("Valid", "the Service can be exported") : invalid);
-        var exported = planned != null && planned.exportedLocally() ? planned : null;
-        var failure = exported == null && invalid != null ? invalid.message() : exportFailure;
-        Problem readiness;
-        if (failure != null) {
-            readiness = new Problem("Failed", failure);
-        } else if (exported == null) {
-            readiness =
-                    new Problem(
-                            PENDING,
-                            "the authority has not published the Service yet; run 'selvedge doctor' if this persists");
-        } else {
-            readiness =
-                    new Problem(
-                            "Exported",
-                            (invalid == null
-                                            ? "the Service is exported"
-                                            : "the last valid version of this object is in effect")
-                                    + ExportedMetadataCopier.describeOmitted(
-                                            exported.properties()));
-        }
-        GlobalServiceObjects.addCondition(
-                conditions, "Ready", exported != null && failure == null, readiness);
-        var conflicts = exported == null ? List.<Problem>of() : exported.conflicts();
-        GlobalServiceObjects.addCondition(
-                conditions,
-                "Conflict",
-                !conflicts.isEmpty(),
-                conflicts.isEmpty()
-                        ? NO_CONFLICTS
-                        : new Problem(
-                                conflicts.stream()
-                                        .map(Problem::reason)
-                                        .distinct()
-                                        .collect(Collectors.joining(",")),
-                                Texts.join("\n", conflicts, Problem::message)));
-        // A missing Service may be created next, so tools should continue to wait for it.
-        if (invalid != null && !invalid.reason().equals("NoService")) {
-            GlobalServiceObjects.addCondition(conditions, "Stalled", true, invalid);
-        }
-        return conditions;
+  /**
+   * Returns the conditions, without their times and generations.
+   *
+   * @param id the {@code namespace/name} of the ServiceExport
+   * @param error the error in the ServiceExport itself, or an empty string
+   * @param service the Service of that name in the intent, or null
+   * @param planned the import of that name, or null
+   * @param exportFailure the reason why other clusters cannot use the Service, or null
+   */
+  static ArrayNode of(
+      String id,
+      String error,
+      @Nullable ServiceSpec service,
+      @Nullable PlannedServiceImport planned,
+      @Nullable String exportFailure) {
+    var conditions = JsonNodeFactory.instance.arrayNode();
+    var invalid = error.isEmpty() ? invalidity(id, service) : new Problem("InvalidSpec", error);
+    GlobalServiceObjects.addCondition(
+        conditions,
+        "Valid",
+        invalid == null,
+        invalid == null ? new Problem("Valid", "the Service can be exported") : invalid);
+    var exported = planned != null && planned.exportedLocally() ? planned : null;
+    var failure = exported == null && invalid != null ? invalid.message() : exportFailure;
+    Problem readiness;
+    if (failure != null) {
+      readiness = new Problem("Failed", failure);
+    } else if (exported == null) {
+      readiness =
+          new Problem(
+              PENDING,
+              "the authority has not published the Service yet; run 'selvedge doctor' if this"
+                  + " persists");
+    } else {
+      readiness =
+          new Problem(
+              "Exported",
+              (invalid == null
+                      ? "the Service is exported"
+                      : "the last valid version of this object is in effect")
+                  + ExportedMetadataCopier.describeOmitted(exported.properties()));
     }
-
-    static boolean isPending(ArrayNode conditions) {
-        return conditions
-                .valueStream()
-                .anyMatch(each -> each.path("reason").asText().equals(PENDING));
+    GlobalServiceObjects.addCondition(
+        conditions, "Ready", exported != null && failure == null, readiness);
+    var conflicts = exported == null ? List.<Problem>of() : exported.conflicts();
+    GlobalServiceObjects.addCondition(
+        conditions,
+        "Conflict",
+        !conflicts.isEmpty(),
+        conflicts.isEmpty()
+            ? NO_CONFLICTS
+            : new Problem(
+                conflicts.stream().map(Problem::reason).distinct().collect(Collectors.joining(",")),
+                Texts.join("\n", conflicts, Problem::message)));
+    // A missing Service may be created next, so tools should continue to wait for it.
+    if (invalid != null && !invalid.reason().equals("NoService")) {
+      GlobalServiceObjects.addCondition(conditions, "Stalled", true, invalid);
     }
+    return conditions;
+  }
 
-    private static @Nullable Problem invalidity(String id, @Nullable ServiceSpec service) {
-        if (service == null) {
-            return new Problem(
-                    "NoService",
-                    "Service %s does not exist, or Selvedge has rejected it: create the Service, or see its Events"
-                            .formatted(id));
-        }
-        if (!service.options().externalName().isEmpty()) {
-            return new Problem(
-                    "InvalidServiceType",
-                    "Service %s has the type ExternalName, which cannot be exported: delete the ServiceExport"
-                            .formatted(id));
-        }
-        return DerivedServiceNames.isDerived(service.name())
-                ? new Problem(
-                        "InvalidServiceType",
-                        "Service %s has the name of a derived Service, and imports cannot be exported again: delete the ServiceExport"
-                                .formatted(id))
-                : null;
+  static boolean isPending(ArrayNode conditions) {
+    return conditions.valueStream().anyMatch(each -> each.path("reason").asText().equals(PENDING));
+  }
+
+  private static @Nullable Problem invalidity(String id, @Nullable ServiceSpec service) {
+    if (service == null) {
+      return new Problem(
+          "NoService",
+          "Service %s does not exist, or Selvedge has rejected it: create the Service, or see its Events"
+              .formatted(id));
     }
+    if (!service.options().externalName().isEmpty()) {
+      return new Problem(
+          "InvalidServiceType",
+          "Service %s has the type ExternalName, which cannot be exported: delete the ServiceExport"
+              .formatted(id));
+    }
+    return DerivedServiceNames.isDerived(service.name())
+        ? new Problem(
+            "InvalidServiceType",
+            "Service %s has the name of a derived Service, and imports cannot be exported again: delete the ServiceExport"
+                .formatted(id))
+        : null;
+  }
 }

@@ -20,141 +20,138 @@ import java.util.Set;
  * @param exitCode the exit code of the container to which the failure refers, or 0
  */
 public record AgentPod(
-        String name,
-        String uid,
-        String node,
-        String component,
-        String hash,
-        List<String> arguments,
-        boolean bare,
-        Phase phase,
-        boolean ready,
-        String failure,
-        int exitCode) {
-    /** The reason why a container is not running. */
-    private record ContainerFailure(String message, int exitCode) {}
+    String name,
+    String uid,
+    String node,
+    String component,
+    String hash,
+    List<String> arguments,
+    boolean bare,
+    Phase phase,
+    boolean ready,
+    String failure,
+    int exitCode) {
+  /** The reason why a container is not running. */
+  private record ContainerFailure(String message, int exitCode) {}
 
-    private static final int MAX_FAILURE_LENGTH = 200;
+  private static final int MAX_FAILURE_LENGTH = 200;
 
-    /** The exit code of an entrypoint that found no valid keys on the host. */
-    private static final int NOT_ENROLLED = 78;
+  /** The exit code of an entrypoint that found no valid keys on the host. */
+  private static final int NOT_ENROLLED = 78;
 
-    /** The lifecycle phase of an agent pod. */
-    public enum Phase {
-        /** The pod has not been scheduled on a node. */
-        UNPLACED,
-        /**
-         * The pod's container is not running, because it has not started yet or is waiting to
-         * restart.
-         */
-        WAITING,
-        RUNNING,
-        /** The pod has terminated permanently, for example by eviction. */
-        ENDED,
-        DELETED
-    }
-
-    public static AgentPod of(JsonNode pod) {
-        var node =
-                pod.at("/spec/nodeName")
-                        .asText(
-                                pod.at(
-                                                PodTemplates.AFFINITY
-                                                        + "/nodeSelectorTerms/0/matchFields/0/values/0")
-                                        .asText());
-        var arguments =
-                KubeObjects.texts(pod.at("/spec/containers/0/args")).stream()
-                        .filter(each -> each.startsWith(node + ":"))
-                        .toList();
-        var metadata = pod.path("metadata");
-        var failure = failure(pod);
-        return new AgentPod(
-                KubeObjects.name(pod),
-                metadata.path("uid").asText(),
-                node,
-                KubeObjects.label(pod, PodTemplates.COMPONENT),
-                ObjectDiff.hashOf(pod),
-                arguments,
-                !metadata.at("/ownerReferences/0/kind")
-                        .asText()
-                        .equals(ManagedResourceKind.DAEMON_SET.kindName()),
-                phase(pod),
-                KubeObjects.isTrue(pod, "Ready"),
-                failure.message(),
-                failure.exitCode());
-    }
-
+  /** The lifecycle phase of an agent pod. */
+  public enum Phase {
+    /** The pod has not been scheduled on a node. */
+    UNPLACED,
     /**
-     * Returns whether a kubelet created a pod. A kubelet can give such a mirror pod any name,
-     * labels and status, so the pod must not be taken for one of Selvedge's pods.
+     * The pod's container is not running, because it has not started yet or is waiting to restart.
      */
-    public static boolean isMirror(JsonNode pod) {
-        return pod.at("/metadata/annotations").has("kubernetes.io/config.mirror");
-    }
+    WAITING,
+    RUNNING,
+    /** The pod has terminated permanently, for example by eviction. */
+    ENDED,
+    DELETED
+  }
 
-    private static ContainerFailure failure(JsonNode pod) {
-        for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
-            var status = pod.path("status").path(kind).path(0);
-            var terminated =
-                    status.at(
-                            status.at("/state/terminated").isMissingNode()
-                                    ? "/lastState/terminated"
-                                    : "/state/terminated");
-            var reason = status.at("/state/waiting/reason").asText();
-            var message = "";
-            if (terminated.path("exitCode").asInt() != 0) {
-                message =
-                        "exited with code %d: %s"
-                                .formatted(
-                                        terminated.path("exitCode").asInt(),
-                                        terminated
-                                                .path("message")
-                                                .asText()
-                                                .strip()
-                                                .lines()
-                                                .reduce("", (_, last) -> last));
-            } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
-                message = reason + ": " + status.at("/state/waiting/message").asText();
-            }
-            if (!message.isEmpty()) {
-                return new ContainerFailure(
-                        Texts.truncate(message, MAX_FAILURE_LENGTH),
-                        terminated.path("exitCode").asInt());
-            }
-        }
-        return new ContainerFailure("", 0);
-    }
+  public static AgentPod of(JsonNode pod) {
+    var node =
+        pod.at("/spec/nodeName")
+            .asText(
+                pod.at(PodTemplates.AFFINITY + "/nodeSelectorTerms/0/matchFields/0/values/0")
+                    .asText());
+    var arguments =
+        KubeObjects.texts(pod.at("/spec/containers/0/args")).stream()
+            .filter(each -> each.startsWith(node + ":"))
+            .toList();
+    var metadata = pod.path("metadata");
+    var failure = failure(pod);
+    return new AgentPod(
+        KubeObjects.name(pod),
+        metadata.path("uid").asText(),
+        node,
+        KubeObjects.label(pod, PodTemplates.COMPONENT),
+        ObjectDiff.hashOf(pod),
+        arguments,
+        !metadata
+            .at("/ownerReferences/0/kind")
+            .asText()
+            .equals(ManagedResourceKind.DAEMON_SET.kindName()),
+        phase(pod),
+        KubeObjects.isTrue(pod, "Ready"),
+        failure.message(),
+        failure.exitCode());
+  }
 
-    private static Phase phase(JsonNode pod) {
-        if (KubeObjects.isTerminating(pod)) {
-            return Phase.DELETED;
-        }
-        if (!pod.path("spec").hasNonNull("nodeName")) {
-            return Phase.UNPLACED;
-        }
-        return switch (pod.at("/status/phase").asText()) {
-            case "Failed", "Succeeded" -> Phase.ENDED;
-            default ->
-                    pod.at("/status/containerStatuses/0/state").has("running")
-                            ? Phase.RUNNING
-                            : Phase.WAITING;
-        };
-    }
+  /**
+   * Returns whether a kubelet created a pod. A kubelet can give such a mirror pod any name, labels
+   * and status, so the pod must not be taken for one of Selvedge's pods.
+   */
+  public static boolean isMirror(JsonNode pod) {
+    return pod.at("/metadata/annotations").has("kubernetes.io/config.mirror");
+  }
 
-    /** Returns whether the pod is not running because its host is not enrolled. */
-    public boolean lacksKeys() {
-        return phase == Phase.WAITING && exitCode == NOT_ENROLLED;
+  private static ContainerFailure failure(JsonNode pod) {
+    for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
+      var status = pod.path("status").path(kind).path(0);
+      var terminated =
+          status.at(
+              status.at("/state/terminated").isMissingNode()
+                  ? "/lastState/terminated"
+                  : "/state/terminated");
+      var reason = status.at("/state/waiting/reason").asText();
+      var message = "";
+      if (terminated.path("exitCode").asInt() != 0) {
+        message =
+            "exited with code %d: %s"
+                .formatted(
+                    terminated.path("exitCode").asInt(),
+                    terminated
+                        .path("message")
+                        .asText()
+                        .strip()
+                        .lines()
+                        .reduce("", (_, last) -> last));
+      } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
+        message = reason + ": " + status.at("/state/waiting/message").asText();
+      }
+      if (!message.isEmpty()) {
+        return new ContainerFailure(
+            Texts.truncate(message, MAX_FAILURE_LENGTH), terminated.path("exitCode").asInt());
+      }
     }
+    return new ContainerFailure("", 0);
+  }
 
-    KubeWriteRequest deletion() {
-        return new KubeWriteRequest.Delete(ManagedResourceKind.POD, name, uid);
+  private static Phase phase(JsonNode pod) {
+    if (KubeObjects.isTerminating(pod)) {
+      return Phase.DELETED;
     }
+    if (!pod.path("spec").hasNonNull("nodeName")) {
+      return Phase.UNPLACED;
+    }
+    return switch (pod.at("/status/phase").asText()) {
+      case "Failed", "Succeeded" -> Phase.ENDED;
+      default ->
+          pod.at("/status/containerStatuses/0/state").has("running")
+              ? Phase.RUNNING
+              : Phase.WAITING;
+    };
+  }
 
-    boolean isConnectorOrCloudPod() {
-        return isCloudPod() || component.equals(PodTemplates.CONNECTOR);
-    }
+  /** Returns whether the pod is not running because its host is not enrolled. */
+  public boolean lacksKeys() {
+    return phase == Phase.WAITING && exitCode == NOT_ENROLLED;
+  }
 
-    boolean isCloudPod() {
-        return component.equals(PodTemplates.CLOUD);
-    }
+  KubeWriteRequest deletion() {
+    return new KubeWriteRequest.Delete(ManagedResourceKind.POD, name, uid);
+  }
+
+  boolean isConnectorOrCloudPod() {
+    return isCloudPod() || component.equals(PodTemplates.CONNECTOR);
+  }
+
+  boolean isCloudPod() {
+    return component.equals(PodTemplates.CLOUD);
+  }
 }

@@ -12,72 +12,66 @@ import org.jspecify.annotations.Nullable;
 
 /** The kind of agent pod that a Node's labels and kubelet call for. */
 public enum AgentPodKind {
-    /** The Node has no role label, so no agent pod selects it. */
-    UNLABELED,
-    /** The Node is labeled as a cloud agent, which gets a pod only with Flannel or Calico. */
-    CLOUD_AGENT,
-    /** The Node is a KubeEdge edge, which needs a bare pod to boot offline. */
-    KUBEEDGE,
-    /** The Node gets a suitable pod in every configuration, or FabEdge still manages it. */
-    STANDARD;
+  /** The Node has no role label, so no agent pod selects it. */
+  UNLABELED,
+  /** The Node is labeled as a cloud agent, which gets a pod only with Flannel or Calico. */
+  CLOUD_AGENT,
+  /** The Node is a KubeEdge edge, which needs a bare pod to boot offline. */
+  KUBEEDGE,
+  /** The Node gets a suitable pod in every configuration, or FabEdge still manages it. */
+  STANDARD;
 
-    /**
-     * Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}.
-     */
-    public static AgentPodKind of(Set<String> labels, String kubeletVersion) {
-        if (labels.contains(NodeManifestParser.EDGE)) {
-            return kubeletVersion.contains("-kubeedge")
-                            && !labels.contains(NodeManifestParser.MIGRATION)
-                    ? KUBEEDGE
-                    : STANDARD;
-        }
-        if (labels.contains(IntentAssembler.CONNECTOR_LABEL)
-                || labels.contains(NodeManifestParser.AUTHORITY)) {
-            return STANDARD;
-        }
-        return labels.contains(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
+  /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
+  public static AgentPodKind of(Set<String> labels, String kubeletVersion) {
+    if (labels.contains(NodeManifestParser.EDGE)) {
+      return kubeletVersion.contains("-kubeedge") && !labels.contains(NodeManifestParser.MIGRATION)
+          ? KUBEEDGE
+          : STANDARD;
     }
+    if (labels.contains(IntentAssembler.CONNECTOR_LABEL)
+        || labels.contains(NodeManifestParser.AUTHORITY)) {
+      return STANDARD;
+    }
+    return labels.contains(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
+  }
 
-    /** Returns whether {@link #problem} can return a message for any node with this placement. */
-    public boolean mayHaveProblem(
-            Intent.FabricIntent fabric, OperatorInputs.AgentPodSettings workloads) {
-        return problem("", fabric, workloads, false) != null;
-    }
+  /** Returns whether {@link #problem} can return a message for any node with this placement. */
+  public boolean mayHaveProblem(
+      Intent.FabricIntent fabric, OperatorInputs.AgentPodSettings workloads) {
+    return problem("", fabric, workloads, false) != null;
+  }
 
-    /**
-     * Returns the problem if the node gets no agent pod or an unsuitable pod, and null otherwise.
-     *
-     * @param joined whether the node has keys; such a node may run its agent without a pod
-     */
-    public @Nullable Problem problem(
-            String node,
-            Intent.FabricIntent fabric,
-            OperatorInputs.AgentPodSettings workloads,
-            boolean joined) {
-        if (this == KUBEEDGE && !workloads.usesBarePods()) {
-            return Problem.error(
-                    "node %s runs KubeEdge and cannot boot offline, because its agent pod belongs to a DaemonSet and mounts a token"
-                            .formatted(node),
-                    "set the Helm value agent.placement=Pods (spec.workloads.edges in the Fabric)");
-        }
-        if (joined || this == KUBEEDGE || this == STANDARD) {
-            return null;
-        }
-        if (OperatorInputs.cniOf(fabric) == Cni.SELVEDGE) {
-            return Problem.error(
-                    "node %s gets no agent pod, so its pods cannot reach edges".formatted(node),
-                    "label it %s= to let Selvedge attach its pods, or, if it runs Flannel or Calico, set the Helm value cluster.cniType and label it %s="
-                            .formatted(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
-        }
-        return this == CLOUD_AGENT
-                ? null
-                : Problem.error(
-                        "node %s has no role label and gets no agent pod, so its pods cannot reach edges"
-                                .formatted(node),
-                        "run 'kubectl label node %s %s=', or use the label %s= if it is an edge"
-                                .formatted(
-                                        node,
-                                        NodeManifestParser.CLOUD_AGENT,
-                                        NodeManifestParser.EDGE));
+  /**
+   * Returns the problem if the node gets no agent pod or an unsuitable pod, and null otherwise.
+   *
+   * @param joined whether the node has keys; such a node may run its agent without a pod
+   */
+  public @Nullable Problem problem(
+      String node,
+      Intent.FabricIntent fabric,
+      OperatorInputs.AgentPodSettings workloads,
+      boolean joined) {
+    if (this == KUBEEDGE && !workloads.usesBarePods()) {
+      return Problem.error(
+          "node %s runs KubeEdge and cannot boot offline, because its agent pod belongs to a DaemonSet and mounts a token"
+              .formatted(node),
+          "set the Helm value agent.placement=Pods (spec.workloads.edges in the Fabric)");
     }
+    if (joined || this == KUBEEDGE || this == STANDARD) {
+      return null;
+    }
+    if (OperatorInputs.cniOf(fabric) == Cni.SELVEDGE) {
+      return Problem.error(
+          "node %s gets no agent pod, so its pods cannot reach edges".formatted(node),
+          "label it %s= to let Selvedge attach its pods, or, if it runs Flannel or Calico, set the Helm value cluster.cniType and label it %s="
+              .formatted(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
+    }
+    return this == CLOUD_AGENT
+        ? null
+        : Problem.error(
+            "node %s has no role label and gets no agent pod, so its pods cannot reach edges"
+                .formatted(node),
+            "run 'kubectl label node %s %s=', or use the label %s= if it is an edge"
+                .formatted(node, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.EDGE));
+  }
 }

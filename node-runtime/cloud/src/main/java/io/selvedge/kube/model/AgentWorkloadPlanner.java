@@ -27,336 +27,321 @@ import java.util.function.Function;
  */
 final class AgentWorkloadPlanner {
 
-    /**
-     * The name of the ConfigMap in which the operator records its progress, for users and for the
-     * next operator instance.
-     */
-    static final String STATE_CONFIG_MAP = "operator";
+  /**
+   * The name of the ConfigMap in which the operator records its progress, for users and for the
+   * next operator instance.
+   */
+  static final String STATE_CONFIG_MAP = "operator";
 
-    /** The name of the Secret from which the first connector initializes the fabric. */
-    private static final String AUTHORITY_SECRET = "authority";
+  /** The name of the Secret from which the first connector initializes the fabric. */
+  private static final String AUTHORITY_SECRET = "authority";
 
-    private static final int NOTES_MAX = 20;
+  private static final int NOTES_MAX = 20;
 
-    private static final String IGNORED_SECRET_NOTE =
-            "the Secret 'authority' is ignored because the connector already has a different authority: delete the Secret, or uninstall with uninstall.authority=true to start over";
+  private static final String IGNORED_SECRET_NOTE =
+      "the Secret 'authority' is ignored because the connector already has a different authority:"
+          + " delete the Secret, or uninstall with uninstall.authority=true to start over";
 
-    /**
-     * The maximum number of pods created per reconcile round. It limits memory use, because a round
-     * builds all pod objects before it writes them.
-     */
-    private static final int NEW_PODS_MAX = 100;
+  /**
+   * The maximum number of pods created per reconcile round. It limits memory use, because a round
+   * builds all pod objects before it writes them.
+   */
+  private static final int NEW_PODS_MAX = 100;
 
-    private final OperatorInputs facts;
-    private final OperatorInputs.AgentPodSettings workloads;
-    private final JoinConfig joinConfig;
-    private final LiveKubeObjects live;
+  private final OperatorInputs facts;
+  private final OperatorInputs.AgentPodSettings workloads;
+  private final JoinConfig joinConfig;
+  private final LiveKubeObjects live;
 
-    /**
-     * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the
-     * DaemonSet.
-     */
-    private final JsonNode cloud;
+  /**
+   * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the
+   * DaemonSet.
+   */
+  private final JsonNode cloud;
 
-    /** The pod templates of the desired DaemonSets, by component. */
-    private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
+  /** The pod templates of the desired DaemonSets, by component. */
+  private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
 
-    AgentWorkloadPlanner(
-            OperatorInputs facts,
-            OperatorInputs.AgentPodSettings workloads,
-            JoinConfig joinConfig,
-            LiveKubeObjects live) {
-        this.facts = facts;
-        this.workloads = workloads;
-        this.joinConfig = joinConfig;
-        this.live = live;
-        this.cloud = live.get(ManagedResourceKind.DAEMON_SET, PodTemplates.CLOUD);
-        if (facts.cni() != Cni.SELVEDGE) {
-            addTemplate(PodTemplates.CLOUD_AGENT);
-        }
-        if (joinConfig.forConnectors() != null) {
-            addTemplate(PodTemplates.CONNECTOR);
-        }
-        if (!workloads.usesBarePods()) {
-            addTemplate(PodTemplates.EDGE);
-        }
+  AgentWorkloadPlanner(
+      OperatorInputs facts,
+      OperatorInputs.AgentPodSettings workloads,
+      JoinConfig joinConfig,
+      LiveKubeObjects live) {
+    this.facts = facts;
+    this.workloads = workloads;
+    this.joinConfig = joinConfig;
+    this.live = live;
+    this.cloud = live.get(ManagedResourceKind.DAEMON_SET, PodTemplates.CLOUD);
+    if (facts.cni() != Cni.SELVEDGE) {
+      addTemplate(PodTemplates.CLOUD_AGENT);
     }
-
-    private void addTemplate(String component) {
-        templates.put(component, PodTemplates.withToken(component, workloads, joinConfig));
+    if (joinConfig.forConnectors() != null) {
+      addTemplate(PodTemplates.CONNECTOR);
     }
-
-    OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) {
-        var sets = ObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
-        var writes =
-                new ArrayList<>(
-                        ObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
-        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
-        if (isOwnAuthority(authoritySecret) && !isRestored(authoritySecret)) {
-            writes.add(
-                    new KubeWriteRequest.Delete(
-                            ManagedResourceKind.SECRET,
-                            AUTHORITY_SECRET,
-                            authoritySecret.at("/metadata/uid").asText()));
-        }
-        var state =
-                RolloutState.read(
-                        live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data"));
-        // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
-        // template.
-        boolean settled =
-                sets.isEmpty()
-                        && isSameRelease()
-                        && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
-                                .allMatch(AgentWorkloadPlanner::isObserved);
-        var hashes = new HashMap<AgentPod, String>();
-        var step =
-                settled
-                        ? new AgentRollingUpdate(
-                                        facts.nodes(),
-                                        live.pods().stream().filter(this::isManaged).toList(),
-                                        pod -> hashes.computeIfAbsent(pod, this::hashFor),
-                                        health,
-                                        workloads.rollout(),
-                                        now.getEpochSecond())
-                                .nextStep(state, release())
-                        : new AgentRollingUpdate.Step(
-                                state,
-                                Set.of(),
-                                isSameRelease()
-                                        ? "waiting for Kubernetes to observe the updated DaemonSets"
-                                        : "the agent image in the Fabric resource differs"
-                                                + " from the image in the Helm release: change images"
-                                                + " with 'helm upgrade'",
-                                RolloutPhase.UPDATING);
-        writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
-        writes.addAll(sets);
-        step.deletions().forEach(pod -> writes.add(pod.deletion()));
-        live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
-        if (settled) {
-            writes.addAll(missingPods());
-        }
-        return new OperatorPlan(writes, step.phase() != RolloutPhase.COMPLETE);
+    if (!workloads.usesBarePods()) {
+      addTemplate(PodTemplates.EDGE);
     }
+  }
 
-    /** Identifies the desired templates, without the parts that differ between nodes. */
-    private String release() {
-        return workloads.image()
-                + " "
-                + ObjectDiff.digest(
-                        templates
-                                + PodTemplates.agent(PodTemplates.EDGE, workloads).toString()
-                                + ObjectDiff.hashOf(cloud.at("/spec/template")));
-    }
+  private void addTemplate(String component) {
+    templates.put(component, PodTemplates.withToken(component, workloads, joinConfig));
+  }
 
-    /**
-     * Returns whether the Secret contains the authority keys of this fabric, judging by its root
-     * public key. If so, the connector has already copied the keys to its disk, and the Secret can
-     * be deleted.
-     */
-    private boolean isOwnAuthority(JsonNode secret) {
-        var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
-        return new String(root, StandardCharsets.UTF_8).strip().equals(joinConfig.root());
+  OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) {
+    var sets = ObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
+    var writes =
+        new ArrayList<>(ObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
+    var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
+    if (isOwnAuthority(authoritySecret) && !isRestored(authoritySecret)) {
+      writes.add(
+          new KubeWriteRequest.Delete(
+              ManagedResourceKind.SECRET,
+              AUTHORITY_SECRET,
+              authoritySecret.at("/metadata/uid").asText()));
     }
+    var state =
+        RolloutState.read(live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data"));
+    // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
+    // template.
+    boolean settled =
+        sets.isEmpty()
+            && isSameRelease()
+            && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
+                .allMatch(AgentWorkloadPlanner::isObserved);
+    var hashes = new HashMap<AgentPod, String>();
+    var step =
+        settled
+            ? new AgentRollingUpdate(
+                    facts.nodes(),
+                    live.pods().stream().filter(this::isManaged).toList(),
+                    pod -> hashes.computeIfAbsent(pod, this::hashFor),
+                    health,
+                    workloads.rollout(),
+                    now.getEpochSecond())
+                .nextStep(state, release())
+            : new AgentRollingUpdate.Step(
+                state,
+                Set.of(),
+                isSameRelease()
+                    ? "waiting for Kubernetes to observe the updated DaemonSets"
+                    : "the agent image in the Fabric resource differs"
+                        + " from the image in the Helm release: change images"
+                        + " with 'helm upgrade'",
+                RolloutPhase.UPDATING);
+    writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
+    writes.addAll(sets);
+    step.deletions().forEach(pod -> writes.add(pod.deletion()));
+    live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
+    if (settled) {
+      writes.addAll(missingPods());
+    }
+    return new OperatorPlan(writes, step.phase() != RolloutPhase.COMPLETE);
+  }
 
-    /**
-     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an
-     * upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it
-     * would replace the connector pods before the edge pods.
-     */
-    private boolean isSameRelease() {
-        var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
-        return agents.isMissingNode() || agents.asText().equals(workloads.image());
-    }
+  /** Identifies the desired templates, without the parts that differ between nodes. */
+  private String release() {
+    return workloads.image()
+        + " "
+        + ObjectDiff.digest(
+            templates
+                + PodTemplates.agent(PodTemplates.EDGE, workloads).toString()
+                + ObjectDiff.hashOf(cloud.at("/spec/template")));
+  }
 
-    private static boolean isObserved(JsonNode set) {
-        return !KubeObjects.isTerminating(set)
-                && set.at("/status/observedGeneration").asLong()
-                        >= set.at("/metadata/generation").asLong();
-    }
+  /**
+   * Returns whether the Secret contains the authority keys of this fabric, judging by its root
+   * public key. If so, the connector has already copied the keys to its disk, and the Secret can be
+   * deleted.
+   */
+  private boolean isOwnAuthority(JsonNode secret) {
+    var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
+    return new String(root, StandardCharsets.UTF_8).strip().equals(joinConfig.root());
+  }
 
-    private List<ObjectNode> daemonSets() {
-        var sets = new ArrayList<ObjectNode>();
-        templates.forEach((component, template) -> {
-            var nodes =
-                    facts.nodes().values().stream()
-                            .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
-                            .toList();
-            sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, nodes)));
-        });
-        return sets;
-    }
+  /**
+   * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an
+   * upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it
+   * would replace the connector pods before the edge pods.
+   */
+  private boolean isSameRelease() {
+    var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
+    return agents.isMissingNode() || agents.asText().equals(workloads.image());
+  }
 
-    private List<ObjectNode> invitations() {
-        var secrets = new ArrayList<ObjectNode>();
-        for (var node : facts.bareEdges()) {
-            var invitation = joinConfig.invitations().get(node.name());
-            if (invitation != null) {
-                var secret =
-                        ManagedResourceKind.SECRET.newObject(
-                                PodTemplates.invitationSecretName(node));
-                secret.putObject("data")
-                        .put(
-                                PodTemplates.INVITATION,
-                                Base64.getEncoder()
-                                        .encodeToString(
-                                                invitation.getBytes(StandardCharsets.UTF_8)));
-                secrets.add(PodTemplates.ownedBy(secret, "v1", "Node", node.name(), node.uid()));
-            }
-        }
-        return secrets;
-    }
+  private static boolean isObserved(JsonNode set) {
+    return !KubeObjects.isTerminating(set)
+        && set.at("/status/observedGeneration").asLong() >= set.at("/metadata/generation").asLong();
+  }
 
-    private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
-        var maps = new ArrayList<ObjectNode>();
-        var problems = nodeProblems();
-        var notes = new ArrayList<>(problems.subList(0, Math.min(problems.size(), NOTES_MAX)));
-        if (!joinConfig.revoked().isEmpty()) {
-            maps.add(ManagedResourceKind.CONFIG_MAP.newObject(JoinConfig.REVOKED_CONFIG_MAP));
-            maps.getLast().putObject("data").put("nodes", String.join("\n", joinConfig.revoked()));
-        }
-        if (joinConfig.joinEndpoint().isEmpty()) {
-            notes.add(
-                    "agents cannot join automatically: the cloud node that reads"
-                            + " the intent needs a public address and the setting"
-                            + " selvedge.node.authority.tokens.accepted = on");
-        } else {
-            maps.add(
-                    facts.ownedByFabric(
-                            ManagedResourceKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
-            maps.getLast()
-                    .putObject("data")
-                    .put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
-            var forConnectors = joinConfig.forConnectors();
-            if (forConnectors != null) {
-                maps.getLast()
-                        .withObject("/data")
-                        .put(PodTemplates.PRIVATE_ENDPOINT, forConnectors.joinEndpoint());
-            }
-        }
-        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
-        boolean isSecretIgnored =
-                !authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret);
-        if (isSecretIgnored) {
-            notes.add(IGNORED_SECRET_NOTE);
-        } else if (isRestored(authoritySecret)) {
-            notes.add(
-                    "the Secret 'authority' has private keys and is no longer needed, but a tool restores it: remove it from its source");
-        }
-        notes.addAll(AgentAnnotationTranslator.ignored("all edges", workloads.arguments()));
-        facts.nodes().values().stream()
-                .flatMap(node ->
-                        AgentAnnotationTranslator.ignored(node.name(), node.arguments()).stream())
-                .limit(NOTES_MAX)
-                .forEach(notes::add);
-        maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
-        step.state()
-                .writeTo(maps.getLast().putObject("data"))
-                .put(
-                        "state",
-                        step.phase() != RolloutPhase.COMPLETE || problems.isEmpty()
-                                ? step.message()
-                                : step.message() + ", but some nodes need attention: see the notes")
-                .put(
-                        "observed",
-                        workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
-                .put("phase", step.phase().name())
-                .put("ignoredSecret", isSecretIgnored ? IGNORED_SECRET_NOTE : "")
-                .put("notes", String.join("\n", notes));
-        return maps;
-    }
+  private List<ObjectNode> daemonSets() {
+    var sets = new ArrayList<ObjectNode>();
+    templates.forEach((component, template) -> {
+      var nodes =
+          facts.nodes().values().stream()
+              .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
+              .toList();
+      sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, nodes)));
+    });
+    return sets;
+  }
 
-    /**
-     * Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod.
-     */
-    private List<String> nodeProblems() {
-        var problems = new ArrayList<String>();
-        facts.nodes().values().stream()
-                .map(NodeFacts::problem)
-                .filter(problem -> !problem.isEmpty())
-                .forEach(problems::add);
-        for (var pod : live.pods()) {
-            if (pod.phase() != Phase.WAITING || pod.failure().isEmpty() || !isManaged(pod)) {
-                continue;
-            }
-            problems.add(
-                    joinConfig.revoked().contains(pod.node()) && pod.lacksKeys()
-                            ? ("node %s was revoked; to let its host join again, run 'kubectl"
-                                            + " selvedge invite --tokens %1$s'")
-                                    .formatted(pod.node())
-                            : "the pod on node %s is not running (%s)"
-                                    .formatted(pod.node(), pod.failure()));
-        }
-        return problems;
+  private List<ObjectNode> invitations() {
+    var secrets = new ArrayList<ObjectNode>();
+    for (var node : facts.bareEdges()) {
+      var invitation = joinConfig.invitations().get(node.name());
+      if (invitation != null) {
+        var secret = ManagedResourceKind.SECRET.newObject(PodTemplates.invitationSecretName(node));
+        secret
+            .putObject("data")
+            .put(
+                PodTemplates.INVITATION,
+                Base64.getEncoder().encodeToString(invitation.getBytes(StandardCharsets.UTF_8)));
+        secrets.add(PodTemplates.ownedBy(secret, "v1", "Node", node.name(), node.uid()));
+      }
     }
+    return secrets;
+  }
 
-    /**
-     * Returns the writes that create pods for bare edges that have none. A terminating pod also
-     * blocks the creation, so that a node never has two pods.
-     */
-    private List<KubeWriteRequest> missingPods() {
-        var nodesWithPods = live.nodesWithPod(_ -> true);
-        return facts.bareEdges().stream()
-                .filter(node -> !nodesWithPods.contains(node.name()))
-                .limit(NEW_PODS_MAX)
-                .<KubeWriteRequest>map(node ->
-                        new KubeWriteRequest.CreatePod(
-                                facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
-                .toList();
+  private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
+    var maps = new ArrayList<ObjectNode>();
+    var problems = nodeProblems();
+    var notes = new ArrayList<>(problems.subList(0, Math.min(problems.size(), NOTES_MAX)));
+    if (!joinConfig.revoked().isEmpty()) {
+      maps.add(ManagedResourceKind.CONFIG_MAP.newObject(JoinConfig.REVOKED_CONFIG_MAP));
+      maps.getLast().putObject("data").put("nodes", String.join("\n", joinConfig.revoked()));
     }
+    if (joinConfig.joinEndpoint().isEmpty()) {
+      notes.add(
+          "agents cannot join automatically: the cloud node that reads"
+              + " the intent needs a public address and the setting"
+              + " selvedge.node.authority.tokens.accepted = on");
+    } else {
+      maps.add(
+          facts.ownedByFabric(
+              ManagedResourceKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
+      maps.getLast().putObject("data").put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
+      var forConnectors = joinConfig.forConnectors();
+      if (forConnectors != null) {
+        maps.getLast()
+            .withObject("/data")
+            .put(PodTemplates.PRIVATE_ENDPOINT, forConnectors.joinEndpoint());
+      }
+    }
+    var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
+    boolean isSecretIgnored = !authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret);
+    if (isSecretIgnored) {
+      notes.add(IGNORED_SECRET_NOTE);
+    } else if (isRestored(authoritySecret)) {
+      notes.add(
+          "the Secret 'authority' has private keys and is no longer needed, but a tool restores it:"
+              + " remove it from its source");
+    }
+    notes.addAll(AgentAnnotationTranslator.ignored("all edges", workloads.arguments()));
+    facts.nodes().values().stream()
+        .flatMap(node -> AgentAnnotationTranslator.ignored(node.name(), node.arguments()).stream())
+        .limit(NOTES_MAX)
+        .forEach(notes::add);
+    maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
+    step.state()
+        .writeTo(maps.getLast().putObject("data"))
+        .put(
+            "state",
+            step.phase() != RolloutPhase.COMPLETE || problems.isEmpty()
+                ? step.message()
+                : step.message() + ", but some nodes need attention: see the notes")
+        .put("observed", workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
+        .put("phase", step.phase().name())
+        .put("ignoredSecret", isSecretIgnored ? IGNORED_SECRET_NOTE : "")
+        .put("notes", String.join("\n", notes));
+    return maps;
+  }
 
-    /**
-     * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod
-     * would be recreated if it were deleted.
-     */
-    private boolean isManaged(AgentPod pod) {
-        var node = facts.nodes().get(pod.node());
-        return node != null
-                && !isObsolete(pod)
-                && (pod.component().equals(PodTemplates.EDGE)
-                        ? node.edge()
-                        : !node.edge()
-                                && (pod.isCloudPod()
-                                        ? !cloud.isMissingNode()
-                                                && !KubeObjects.isTerminating(cloud)
-                                        : templates.containsKey(pod.component())));
+  /** Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod. */
+  private List<String> nodeProblems() {
+    var problems = new ArrayList<String>();
+    facts.nodes().values().stream()
+        .map(NodeFacts::problem)
+        .filter(problem -> !problem.isEmpty())
+        .forEach(problems::add);
+    for (var pod : live.pods()) {
+      if (pod.phase() != Phase.WAITING || pod.failure().isEmpty() || !isManaged(pod)) {
+        continue;
+      }
+      problems.add(
+          joinConfig.revoked().contains(pod.node()) && pod.lacksKeys()
+              ? ("node %s was revoked; to let its host join again, run 'kubectl"
+                      + " selvedge invite --tokens %1$s'")
+                  .formatted(pod.node())
+              : "the pod on node %s is not running (%s)".formatted(pod.node(), pod.failure()));
     }
+    return problems;
+  }
 
-    /**
-     * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an
-     * edge. The operator must delete such a pod itself, because no DaemonSet owns it.
-     */
-    private boolean isObsolete(AgentPod pod) {
-        var node = facts.nodes().get(pod.node());
-        return node != null
-                && pod.bare()
-                && pod.component().equals(PodTemplates.EDGE)
-                && pod.phase() != Phase.DELETED
-                && (!node.edge() || pod.phase() == Phase.ENDED);
-    }
+  /**
+   * Returns the writes that create pods for bare edges that have none. A terminating pod also
+   * blocks the creation, so that a node never has two pods.
+   */
+  private List<KubeWriteRequest> missingPods() {
+    var nodesWithPods = live.nodesWithPod(_ -> true);
+    return facts.bareEdges().stream()
+        .filter(node -> !nodesWithPods.contains(node.name()))
+        .limit(NEW_PODS_MAX)
+        .<KubeWriteRequest>map(node ->
+            new KubeWriteRequest.CreatePod(
+                facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
+        .toList();
+  }
 
-    private String hashFor(AgentPod pod) {
-        if (pod.isCloudPod()) {
-            return ObjectDiff.hashOf(cloud.at("/spec/template"));
-        }
-        var template = templates.get(pod.component());
-        return ObjectDiff.hashOf(
-                template != null
-                        ? template
-                        : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
-    }
+  /**
+   * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod would
+   * be recreated if it were deleted.
+   */
+  private boolean isManaged(AgentPod pod) {
+    var node = facts.nodes().get(pod.node());
+    return node != null
+        && !isObsolete(pod)
+        && (pod.component().equals(PodTemplates.EDGE)
+            ? node.edge()
+            : !node.edge()
+                && (pod.isCloudPod()
+                    ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
+                    : templates.containsKey(pod.component())));
+  }
 
-    private ObjectNode templateOf(NodeFacts edge) {
-        return PodTemplates.ofBareEdge(edge, workloads, joinConfig);
-    }
+  /**
+   * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an
+   * edge. The operator must delete such a pod itself, because no DaemonSet owns it.
+   */
+  private boolean isObsolete(AgentPod pod) {
+    var node = facts.nodes().get(pod.node());
+    return node != null
+        && pod.bare()
+        && pod.component().equals(PodTemplates.EDGE)
+        && pod.phase() != Phase.DELETED
+        && (!node.edge() || pod.phase() == Phase.ENDED);
+  }
 
-    /**
-     * Returns whether a controller or GitOps tool would recreate the object after each deletion.
-     */
-    private static boolean isRestored(JsonNode object) {
-        return object.path("metadata")
-                .toString()
-                .matches(
-                        ".*(ownerReferences|argocd|fluxcd|helm\\.sh|app\\.kubernetes\\.io/(instance|managed-by)).*");
+  private String hashFor(AgentPod pod) {
+    if (pod.isCloudPod()) {
+      return ObjectDiff.hashOf(cloud.at("/spec/template"));
     }
+    var template = templates.get(pod.component());
+    return ObjectDiff.hashOf(
+        template != null
+            ? template
+            : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
+  }
+
+  private ObjectNode templateOf(NodeFacts edge) {
+    return PodTemplates.ofBareEdge(edge, workloads, joinConfig);
+  }
+
+  /** Returns whether a controller or GitOps tool would recreate the object after each deletion. */
+  private static boolean isRestored(JsonNode object) {
+    return object
+        .path("metadata")
+        .toString()
+        .matches(
+            ".*(ownerReferences|argocd|fluxcd|helm\\.sh|app\\.kubernetes\\.io/(instance|managed-by)).*");
+  }
 }

@@ -20,30 +20,30 @@ import org.jspecify.annotations.Nullable;
  *     connectors
  */
 public record JoinConfig(
-        String root,
-        String joinEndpoint,
-        String audience,
-        Map<String, String> invitations,
-        String authorityId,
-        List<String> revoked,
-        @Nullable PrivateEndpoint forConnectors) {
+    String root,
+    String joinEndpoint,
+    String audience,
+    Map<String, String> invitations,
+    String authorityId,
+    List<String> revoked,
+    @Nullable PrivateEndpoint forConnectors) {
 
-    /**
-     * The join port of an authority node that only the connectors can reach.
-     *
-     * @param address the IP address to which connectors forward the join port
-     * @param joinEndpoint the join endpoint at that address
-     */
-    public record PrivateEndpoint(String address, String joinEndpoint) {}
+  /**
+   * The join port of an authority node that only the connectors can reach.
+   *
+   * @param address the IP address to which connectors forward the join port
+   * @param joinEndpoint the join endpoint at that address
+   */
+  public record PrivateEndpoint(String address, String joinEndpoint) {}
 
-    /**
-     * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an
-     * uninstall, and a new authority reads it.
-     */
-    public static final String REVOKED_CONFIG_MAP = "revoked";
+  /**
+   * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an
+   * uninstall, and a new authority reads it.
+   */
+  public static final String REVOKED_CONFIG_MAP = "revoked";
 
-    @Override
-    public String toString() {
-        return "JoinConfig" + invitations.keySet();
-    }
+  @Override
+  public String toString() {
+    return "JoinConfig" + invitations.keySet();
+  }
 }

@@ -10,19 +10,19 @@ import com.fasterxml.jackson.databind.JsonNode;
  */
 public sealed interface KubeWriteRequest {
 
-    /** Creates or updates an object with server-side apply. */
-    record Apply(ManagedResourceKind kind, JsonNode object) implements KubeWriteRequest {}
+  /** Creates or updates an object with server-side apply. */
+  record Apply(ManagedResourceKind kind, JsonNode object) implements KubeWriteRequest {}
 
-    /** Creates a bare pod, which no DaemonSet owns. */
-    record CreatePod(JsonNode pod) implements KubeWriteRequest {}
+  /** Creates a bare pod, which no DaemonSet owns. */
+  record CreatePod(JsonNode pod) implements KubeWriteRequest {}
 
-    /**
-     * Deletes the object with this UID, and never a later object of the same name. Deleting a
-     * DaemonSet orphans its pods.
-     */
-    record Delete(ManagedResourceKind kind, String name, String uid) implements KubeWriteRequest {}
+  /**
+   * Deletes the object with this UID, and never a later object of the same name. Deleting a
+   * DaemonSet orphans its pods.
+   */
+  record Delete(ManagedResourceKind kind, String name, String uid) implements KubeWriteRequest {}
 
-    /** Sets one annotation on the Node with this name and UID. */
-    record AnnotateNode(String name, String uid, String key, String value)
-            implements KubeWriteRequest {}
+  /** Sets one annotation on the Node with this name and UID. */
+  record AnnotateNode(String name, String uid, String key, String value)
+      implements KubeWriteRequest {}
 }

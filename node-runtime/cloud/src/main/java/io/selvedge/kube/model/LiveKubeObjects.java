@@ -17,36 +17,34 @@ import java.util.stream.Collectors;
  * are indexed by kind and name.
  */
 public record LiveKubeObjects(
-        Map<ManagedResourceKind, Map<String, JsonNode>> objects, List<AgentPod> pods) {
+    Map<ManagedResourceKind, Map<String, JsonNode>> objects, List<AgentPod> pods) {
 
-    /** Returns a new set with the names of the nodes that have a matching pod. */
-    public Set<String> nodesWithPod(Predicate<AgentPod> filter) {
-        return pods.stream()
-                .filter(filter)
-                .map(AgentPod::node)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
+  /** Returns a new set with the names of the nodes that have a matching pod. */
+  public Set<String> nodesWithPod(Predicate<AgentPod> filter) {
+    return pods.stream()
+        .filter(filter)
+        .map(AgentPod::node)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
 
-    Map<String, JsonNode> of(ManagedResourceKind kind) {
-        return objects.getOrDefault(kind, Map.of());
-    }
+  Map<String, JsonNode> of(ManagedResourceKind kind) {
+    return objects.getOrDefault(kind, Map.of());
+  }
 
-    /** Returns the named object, or Jackson's {@code MissingNode} if it does not exist. */
-    JsonNode get(ManagedResourceKind kind, String name) {
-        return of(kind).getOrDefault(name, MissingNode.getInstance());
-    }
+  /** Returns the named object, or Jackson's {@code MissingNode} if it does not exist. */
+  JsonNode get(ManagedResourceKind kind, String name) {
+    return of(kind).getOrDefault(name, MissingNode.getInstance());
+  }
 
-    /** Returns the nodes that the rollout watches, starting with those that are not healthy yet. */
-    public List<String> nodesInRollout() {
-        var state =
-                RolloutState.read(
-                        get(ManagedResourceKind.CONFIG_MAP, AgentWorkloadPlanner.STATE_CONFIG_MAP)
-                                .path("data"));
-        return state.updates().entrySet().stream()
-                .sorted(
-                        Comparator.comparing(
-                                each -> each.getValue().stage() == RolloutState.Stage.HEALTHY))
-                .map(Map.Entry::getKey)
-                .toList();
-    }
+  /** Returns the nodes that the rollout watches, starting with those that are not healthy yet. */
+  public List<String> nodesInRollout() {
+    var state =
+        RolloutState.read(
+            get(ManagedResourceKind.CONFIG_MAP, AgentWorkloadPlanner.STATE_CONFIG_MAP)
+                .path("data"));
+    return state.updates().entrySet().stream()
+        .sorted(Comparator.comparing(each -> each.getValue().stage() == RolloutState.Stage.HEALTHY))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
 }

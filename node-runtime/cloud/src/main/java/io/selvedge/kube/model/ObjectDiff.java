@@ -19,72 +19,70 @@ import java.util.TreeMap;
  */
 final class ObjectDiff {
 
-    private static final String HASH_ANNOTATION = "selvedge.io/hash";
-    private static final int HASH_LENGTH = 12;
+  private static final String HASH_ANNOTATION = "selvedge.io/hash";
+  private static final int HASH_LENGTH = 12;
 
-    /**
-     * The name of the container field with resource requests and limits. It is not compared
-     * directly, because the API server normalizes quantities (1024Mi becomes 1Gi). Changes to it
-     * are detected through the object's hash annotation.
-     */
-    static final String RESOURCES = "resources";
+  /**
+   * The name of the container field with resource requests and limits. It is not compared directly,
+   * because the API server normalizes quantities (1024Mi becomes 1Gi). Changes to it are detected
+   * through the object's hash annotation.
+   */
+  static final String RESOURCES = "resources";
 
-    private ObjectDiff() {}
+  private ObjectDiff() {}
 
-    static List<KubeWriteRequest> between(
-            ManagedResourceKind kind, LiveKubeObjects live, Collection<ObjectNode> desired) {
-        var writes = new ArrayList<KubeWriteRequest>();
-        var unmatched = new TreeMap<>(live.of(kind));
-        if (kind == ManagedResourceKind.DAEMON_SET) {
-            unmatched.remove(PodTemplates.CLOUD); // Helm owns this DaemonSet.
-        }
-        for (var each : desired) {
-            var object = hashed(each);
-            var existing = unmatched.remove(KubeObjects.name(object));
-            if (existing == null || !containsAll(existing, object)) {
-                writes.add(new KubeWriteRequest.Apply(kind, object));
-            }
-        }
-        unmatched.forEach((name, object) -> {
-            if (KubeObjects.label(object, ManagedResourceKind.MANAGED_BY_LABEL)
-                            .equals(ManagedResourceKind.MANAGER)
-                    && !KubeObjects.isTerminating(object)) {
-                writes.add(
-                        new KubeWriteRequest.Delete(
-                                kind, name, object.at("/metadata/uid").asText()));
-            }
-        });
-        return writes;
+  static List<KubeWriteRequest> between(
+      ManagedResourceKind kind, LiveKubeObjects live, Collection<ObjectNode> desired) {
+    var writes = new ArrayList<KubeWriteRequest>();
+    var unmatched = new TreeMap<>(live.of(kind));
+    if (kind == ManagedResourceKind.DAEMON_SET) {
+      unmatched.remove(PodTemplates.CLOUD); // Helm owns this DaemonSet.
     }
-
-    /**
-     * Returns a copy of the object with an annotation that contains a hash of its content. The
-     * comparison with the live object ignores extra fields, so only the changed hash reveals that a
-     * field was removed.
-     */
-    static ObjectNode hashed(ObjectNode object) {
-        var copy = object.deepCopy();
-        copy.withObject("/metadata/annotations").put(HASH_ANNOTATION, digest(object.toString()));
-        return copy;
+    for (var each : desired) {
+      var object = hashed(each);
+      var existing = unmatched.remove(KubeObjects.name(object));
+      if (existing == null || !containsAll(existing, object)) {
+        writes.add(new KubeWriteRequest.Apply(kind, object));
+      }
     }
+    unmatched.forEach((name, object) -> {
+      if (KubeObjects.label(object, ManagedResourceKind.MANAGED_BY_LABEL)
+              .equals(ManagedResourceKind.MANAGER)
+          && !KubeObjects.isTerminating(object)) {
+        writes.add(new KubeWriteRequest.Delete(kind, name, object.at("/metadata/uid").asText()));
+      }
+    });
+    return writes;
+  }
 
-    static String hashOf(JsonNode object) {
-        return KubeObjects.annotation(object, HASH_ANNOTATION);
-    }
+  /**
+   * Returns a copy of the object with an annotation that contains a hash of its content. The
+   * comparison with the live object ignores extra fields, so only the changed hash reveals that a
+   * field was removed.
+   */
+  static ObjectNode hashed(ObjectNode object) {
+    var copy = object.deepCopy();
+    copy.withObject("/metadata/annotations").put(HASH_ANNOTATION, digest(object.toString()));
+    return copy;
+  }
 
-    static String digest(String text) {
-        return Sha256.of(Bytes.of(text.getBytes(StandardCharsets.UTF_8)))
-                .hex()
-                .substring(0, HASH_LENGTH);
-    }
+  static String hashOf(JsonNode object) {
+    return KubeObjects.annotation(object, HASH_ANNOTATION);
+  }
 
-    /**
-     * Returns whether the existing object contains all desired values. The API server and other
-     * controllers may have added more.
-     */
-    private static boolean containsAll(JsonNode existing, ObjectNode desired) {
-        var compared = desired.deepCopy();
-        compared.findParents(RESOURCES).forEach(parent -> ((ObjectNode) parent).remove(RESOURCES));
-        return DesiredFieldMerger.matches(existing, compared, true);
-    }
+  static String digest(String text) {
+    return Sha256.of(Bytes.of(text.getBytes(StandardCharsets.UTF_8)))
+        .hex()
+        .substring(0, HASH_LENGTH);
+  }
+
+  /**
+   * Returns whether the existing object contains all desired values. The API server and other
+   * controllers may have added more.
+   */
+  private static boolean containsAll(JsonNode existing, ObjectNode desired) {
+    var compared = desired.deepCopy();
+    compared.findParents(RESOURCES).forEach(parent -> ((ObjectNode) parent).remove(RESOURCES));
+    return DesiredFieldMerger.matches(existing, compared, true);
+  }
 }

@@ -24,116 +24,115 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the Nodes that exist in Kubernetes and are accepted in the intent
  */
 public record OperatorInputs(
-        Intent.FabricIntent fabric,
-        String uid,
-        @Nullable AgentPodSettings workloads,
-        SortedMap<String, List<Cidr>> clusters,
-        SortedMap<String, NodeFacts> nodes) {
+    Intent.FabricIntent fabric,
+    String uid,
+    @Nullable AgentPodSettings workloads,
+    SortedMap<String, List<Cidr>> clusters,
+    SortedMap<String, NodeFacts> nodes) {
 
-    /**
-     * The pod settings of a Fabric.
-     *
-     * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
-     * @param generation the {@code metadata.generation} of the Fabric
-     */
-    public record AgentPodSettings(JsonNode spec, long generation) {
-        String image() {
-            return spec.path("image").asText();
-        }
-
-        String strongswanImage() {
-            return spec.path("strongswanImage")
-                    .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
-        }
-
-        RolloutSettings rollout() {
-            return RolloutSettings.of(spec.path("rollout"));
-        }
-
-        /** Returns whether edges run bare pods instead of a DaemonSet. */
-        boolean usesBarePods() {
-            return spec.path("edges").asText().equals("Pods");
-        }
-
-        /** Returns whether the pods serve their metrics to pods in the cloud. */
-        public boolean servesMetrics() {
-            return spec.path("metrics").asBoolean();
-        }
-
-        /** Returns the agent arguments that apply to all edges. */
-        SortedMap<String, String> arguments() {
-            var arguments = new TreeMap<String, String>();
-            spec.path("arguments")
-                    .properties()
-                    .forEach(each -> arguments.put(each.getKey(), each.getValue().asText()));
-            return arguments;
-        }
+  /**
+   * The pod settings of a Fabric.
+   *
+   * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
+   * @param generation the {@code metadata.generation} of the Fabric
+   */
+  public record AgentPodSettings(JsonNode spec, long generation) {
+    String image() {
+      return spec.path("image").asText();
     }
 
-    /**
-     * The properties of a Kubernetes Node that the operator needs.
-     *
-     * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
-     * @param kubeletReachable whether the kubelet is reporting to the API server
-     * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
-     *     that prefix
-     * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
-     *     yet recorded on the Node
-     * @param problem the message of {@link AgentPodKind#problem}; empty if there is no problem
-     * @param newMetricsAddress the value to write to the annotation {@link #METRICS_ADDRESS}; null
-     *     if the annotation is up to date
-     */
-    public record NodeFacts(
-            String name,
-            String uid,
-            boolean edge,
-            boolean kubeletReachable,
-            String site,
-            Map<String, String> labels,
-            SortedMap<String, String> arguments,
-            List<Cidr> allocatedCidrs,
-            String problem,
-            @Nullable String newMetricsAddress) {
-        /** The Node annotation from which the chart's PodMonitor reads the address to scrape. */
-        public static final String METRICS_ADDRESS = "selvedge.io/metrics-address";
+    String strongswanImage() {
+      return spec.path("strongswanImage")
+          .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
     }
 
-    Cni cni() {
-        return cniOf(fabric);
+    RolloutSettings rollout() {
+      return RolloutSettings.of(spec.path("rollout"));
     }
 
-    static Cni cniOf(Intent.FabricIntent fabric) {
-        return fabric.cloud().cni();
+    /** Returns whether edges run bare pods instead of a DaemonSet. */
+    boolean usesBarePods() {
+      return spec.path("edges").asText().equals("Pods");
     }
 
-    /**
-     * Returns the kinds that the operator must list. The operator needs no permissions for other
-     * kinds.
-     */
-    public Set<ManagedResourceKind> kinds() {
-        var kinds =
-                workloads == null
-                        ? EnumSet.noneOf(ManagedResourceKind.class)
-                        : EnumSet.complementOf(EnumSet.of(ManagedResourceKind.IP_POOL));
-        if (cni() == Cni.CALICO) {
-            kinds.add(ManagedResourceKind.IP_POOL);
-        }
-        return kinds;
+    /** Returns whether the pods serve their metrics to pods in the cloud. */
+    public boolean servesMetrics() {
+      return spec.path("metrics").asBoolean();
     }
 
-    /** Returns the edges for which the operator creates bare pods. */
-    public List<NodeFacts> bareEdges() {
-        return workloads != null && workloads.usesBarePods()
-                ? nodes.values().stream().filter(NodeFacts::edge).toList()
-                : List.of();
+    /** Returns the agent arguments that apply to all edges. */
+    SortedMap<String, String> arguments() {
+      var arguments = new TreeMap<String, String>();
+      spec.path("arguments")
+          .properties()
+          .forEach(each -> arguments.put(each.getKey(), each.getValue().asText()));
+      return arguments;
     }
+  }
 
-    /**
-     * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with
-     * the Fabric.
-     */
-    ObjectNode ownedByFabric(ObjectNode object) {
-        return PodTemplates.ownedBy(
-                object, "selvedge.io/v1alpha1", "Fabric", fabric.cluster(), uid);
+  /**
+   * The properties of a Kubernetes Node that the operator needs.
+   *
+   * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
+   * @param kubeletReachable whether the kubelet is reporting to the API server
+   * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
+   *     that prefix
+   * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not yet
+   *     recorded on the Node
+   * @param problem the message of {@link AgentPodKind#problem}; empty if there is no problem
+   * @param newMetricsAddress the value to write to the annotation {@link #METRICS_ADDRESS}; null if
+   *     the annotation is up to date
+   */
+  public record NodeFacts(
+      String name,
+      String uid,
+      boolean edge,
+      boolean kubeletReachable,
+      String site,
+      Map<String, String> labels,
+      SortedMap<String, String> arguments,
+      List<Cidr> allocatedCidrs,
+      String problem,
+      @Nullable String newMetricsAddress) {
+    /** The Node annotation from which the chart's PodMonitor reads the address to scrape. */
+    public static final String METRICS_ADDRESS = "selvedge.io/metrics-address";
+  }
+
+  Cni cni() {
+    return cniOf(fabric);
+  }
+
+  static Cni cniOf(Intent.FabricIntent fabric) {
+    return fabric.cloud().cni();
+  }
+
+  /**
+   * Returns the kinds that the operator must list. The operator needs no permissions for other
+   * kinds.
+   */
+  public Set<ManagedResourceKind> kinds() {
+    var kinds =
+        workloads == null
+            ? EnumSet.noneOf(ManagedResourceKind.class)
+            : EnumSet.complementOf(EnumSet.of(ManagedResourceKind.IP_POOL));
+    if (cni() == Cni.CALICO) {
+      kinds.add(ManagedResourceKind.IP_POOL);
     }
+    return kinds;
+  }
+
+  /** Returns the edges for which the operator creates bare pods. */
+  public List<NodeFacts> bareEdges() {
+    return workloads != null && workloads.usesBarePods()
+        ? nodes.values().stream().filter(NodeFacts::edge).toList()
+        : List.of();
+  }
+
+  /**
+   * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with
+   * the Fabric.
+   */
+  ObjectNode ownedByFabric(ObjectNode object) {
+    return PodTemplates.ownedBy(object, "selvedge.io/v1alpha1", "Fabric", fabric.cluster(), uid);
+  }
 }

@@ -23,90 +23,87 @@ import java.util.stream.Stream;
  */
 public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
 
-    /** The number of host bits in an address block of Calico's default size. */
-    private static final int BLOCK_BITS = 6;
+  /** The number of host bits in an address block of Calico's default size. */
+  private static final int BLOCK_BITS = 6;
 
-    public OperatorPlan {
-        writes = List.copyOf(writes);
-    }
+  public OperatorPlan {
+    writes = List.copyOf(writes);
+  }
 
-    /**
-     * Computes the writes that bring the live objects to the desired state. {@code health} returns
-     * the health of a node by name, and is called only when a rolling update needs it.
-     */
-    public static OperatorPlan of(
-            OperatorInputs facts,
-            JoinConfig joinConfig,
-            LiveKubeObjects live,
-            Function<String, AgentRollingUpdate.NodeHealth> health,
-            Instant now) {
-        var writes = new ArrayList<KubeWriteRequest>();
-        for (var node : facts.nodes().values()) {
-            if (node.newMetricsAddress() != null) {
-                writes.add(
-                        new KubeWriteRequest.AnnotateNode(
-                                node.name(),
-                                node.uid(),
-                                OperatorInputs.NodeFacts.METRICS_ADDRESS,
-                                node.newMetricsAddress()));
-            }
-            if (!node.allocatedCidrs().isEmpty()) {
-                writes.add(
-                        new KubeWriteRequest.AnnotateNode(
-                                node.name(),
-                                node.uid(),
-                                NodeManifestParser.SUBNETS,
-                                Texts.join(",", node.allocatedCidrs())));
-            }
-        }
-        if (facts.cni() == Cni.CALICO) {
-            writes.addAll(ObjectDiff.between(ManagedResourceKind.IP_POOL, live, pools(facts)));
-        }
-        if (facts.workloads() == null) {
-            return new OperatorPlan(writes, false);
-        }
-        var pods =
-                new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live)
-                        .reconcile(health, now);
-        writes.addAll(pods.writes());
-        return new OperatorPlan(writes, pods.requeue());
+  /**
+   * Computes the writes that bring the live objects to the desired state. {@code health} returns
+   * the health of a node by name, and is called only when a rolling update needs it.
+   */
+  public static OperatorPlan of(
+      OperatorInputs facts,
+      JoinConfig joinConfig,
+      LiveKubeObjects live,
+      Function<String, AgentRollingUpdate.NodeHealth> health,
+      Instant now) {
+    var writes = new ArrayList<KubeWriteRequest>();
+    for (var node : facts.nodes().values()) {
+      if (node.newMetricsAddress() != null) {
+        writes.add(
+            new KubeWriteRequest.AnnotateNode(
+                node.name(),
+                node.uid(),
+                OperatorInputs.NodeFacts.METRICS_ADDRESS,
+                node.newMetricsAddress()));
+      }
+      if (!node.allocatedCidrs().isEmpty()) {
+        writes.add(
+            new KubeWriteRequest.AnnotateNode(
+                node.name(),
+                node.uid(),
+                NodeManifestParser.SUBNETS,
+                Texts.join(",", node.allocatedCidrs())));
+      }
     }
+    if (facts.cni() == Cni.CALICO) {
+      writes.addAll(ObjectDiff.between(ManagedResourceKind.IP_POOL, live, pools(facts)));
+    }
+    if (facts.workloads() == null) {
+      return new OperatorPlan(writes, false);
+    }
+    var pods =
+        new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live).reconcile(health, now);
+    writes.addAll(pods.writes());
+    return new OperatorPlan(writes, pods.requeue());
+  }
 
-    /**
-     * Returns disabled IPPools for the edge pod pools and for the CIDRs of other clusters. Calico
-     * allocates no addresses from them and does not masquerade traffic to them. The pools have the
-     * same names as in FabEdge.
-     */
-    private static List<ObjectNode> pools(OperatorInputs facts) {
-        var fabric = facts.fabric();
-        var byCidr = new TreeMap<Cidr, String>();
-        fabric.podPools().forEach(pool -> byCidr.put(pool.cidr(), fabric.cluster()));
-        facts.clusters()
-                .forEach((cluster, cidrs) ->
-                        cidrs.stream()
-                                .filter(cidr ->
-                                        Stream.of(
-                                                        fabric.clusterCidrs(),
-                                                        fabric.serviceCidrs(),
-                                                        byCidr.keySet())
-                                                .flatMap(Set::stream)
-                                                .noneMatch(cidr::overlaps))
-                                .forEach(cidr -> byCidr.put(cidr, cluster)));
-        var pools = new ArrayList<ObjectNode>();
-        byCidr.forEach((cidr, cluster) -> {
-            var pool =
-                    facts.ownedByFabric(
-                            ManagedResourceKind.IP_POOL.newObject(
-                                    cluster + "-" + cidr.toString().replaceAll("[.:/]", "-")));
-            pool.withObject("/metadata/labels").put("fabedge.io/cluster", cluster);
-            pool.putObject("spec")
-                    .put("cidr", cidr.toString())
-                    .put("disabled", true)
-                    .put("blockSize", Math.max(cidr.length(), cidr.base().bits() - BLOCK_BITS))
-                    .put("ipipMode", "Never")
-                    .put("vxlanMode", "Never");
-            pools.add(pool);
-        });
-        return pools;
-    }
+  /**
+   * Returns disabled IPPools for the edge pod pools and for the CIDRs of other clusters. Calico
+   * allocates no addresses from them and does not masquerade traffic to them. The pools have the
+   * same names as in FabEdge.
+   */
+  private static List<ObjectNode> pools(OperatorInputs facts) {
+    var fabric = facts.fabric();
+    var byCidr = new TreeMap<Cidr, String>();
+    fabric.podPools().forEach(pool -> byCidr.put(pool.cidr(), fabric.cluster()));
+    facts
+        .clusters()
+        .forEach((cluster, cidrs) ->
+            cidrs.stream()
+                .filter(cidr ->
+                    Stream.of(fabric.clusterCidrs(), fabric.serviceCidrs(), byCidr.keySet())
+                        .flatMap(Set::stream)
+                        .noneMatch(cidr::overlaps))
+                .forEach(cidr -> byCidr.put(cidr, cluster)));
+    var pools = new ArrayList<ObjectNode>();
+    byCidr.forEach((cidr, cluster) -> {
+      var pool =
+          facts.ownedByFabric(
+              ManagedResourceKind.IP_POOL.newObject(
+                  cluster + "-" + cidr.toString().replaceAll("[.:/]", "-")));
+      pool.withObject("/metadata/labels").put("fabedge.io/cluster", cluster);
+      pool.putObject("spec")
+          .put("cidr", cidr.toString())
+          .put("disabled", true)
+          .put("blockSize", Math.max(cidr.length(), cidr.base().bits() - BLOCK_BITS))
+          .put("ipipMode", "Never")
+          .put("vxlanMode", "Never");
+      pools.add(pool);
+    });
+    return pools;
+  }
 }

@@ -25,243 +25,237 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  */
 final class PodTemplates {
 
-    static final String CLOUD = "cloud";
-    static final String CLOUD_AGENT = "cloud-agent";
-    static final String CONNECTOR = "connector";
-    static final String EDGE = "edge";
+  static final String CLOUD = "cloud";
+  static final String CLOUD_AGENT = "cloud-agent";
+  static final String CONNECTOR = "connector";
+  static final String EDGE = "edge";
 
-    static final String COMPONENT = "app.kubernetes.io/component";
-    static final String PLACEMENT = "selvedge.io/placement";
-    static final String AFFINITY =
-            "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
+  static final String COMPONENT = "app.kubernetes.io/component";
+  static final String PLACEMENT = "selvedge.io/placement";
+  static final String AFFINITY =
+      "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
 
-    /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
-    static final String JOIN_ENDPOINT = "entrance";
+  /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
+  static final String JOIN_ENDPOINT = "entrance";
 
-    /** The key of the join endpoint for connectors, in the ConfigMap {@value #JOIN_ENDPOINT}. */
-    static final String PRIVATE_ENDPOINT = "private";
+  /** The key of the join endpoint for connectors, in the ConfigMap {@value #JOIN_ENDPOINT}. */
+  static final String PRIVATE_ENDPOINT = "private";
 
-    static final String INVITATION = "invitation";
+  static final String INVITATION = "invitation";
 
-    private static final String CONTAINER = "/spec/containers/0";
-    private static final String SETTINGS = "SELVEDGE_SETTINGS";
+  private static final String CONTAINER = "/spec/containers/0";
+  private static final String SETTINGS = "SELVEDGE_SETTINGS";
 
-    /** The field of the workloads that overrides the host directory of a volume, by volume name. */
-    private static final Map<String, String> CNI_VOLUMES =
-            Map.of("conflists", "cniConfDir", "plugins", "cniBinDir");
+  /** The field of the workloads that overrides the host directory of a volume, by volume name. */
+  private static final Map<String, String> CNI_VOLUMES =
+      Map.of("conflists", "cniConfDir", "plugins", "cniBinDir");
 
-    private static final int NODE_NAME_MAX = 40;
-    private static final ObjectNode BASE_DAEMON_SET = loadBase();
+  private static final int NODE_NAME_MAX = 40;
+  private static final ObjectNode BASE_DAEMON_SET = loadBase();
 
-    private PodTemplates() {}
+  private PodTemplates() {}
 
-    /**
-     * Returns the pod template for edges, cloud agents or connectors that join with a projected
-     * service account token.
-     */
-    static ObjectNode withToken(
-            String component, AgentPodSettings workloads, JoinConfig joinConfig) {
-        var pod = withRootKey(joinConfig, agent(component, workloads));
-        var roles =
-                pod.withObject(AFFINITY)
-                        .putArray("nodeSelectorTerms")
-                        .addObject()
-                        .putArray("matchExpressions");
-        if (component.equals(EDGE)) {
-            roles.addObject().put("key", NodeManifestParser.EDGE).put("operator", "Exists");
-            roles.addObject()
-                    .put("key", NodeManifestParser.MIGRATION)
-                    .put("operator", "DoesNotExist");
-        } else if (component.equals(CONNECTOR)) {
-            roles.addObject()
-                    .put("key", IntentAssembler.CONNECTOR_LABEL)
-                    .put("operator", "In")
-                    .putArray("values")
-                    .add(NodeManifestParser.AS_AGENT);
-            var authority = Objects.requireNonNull(joinConfig.forConnectors());
-            addSetting(pod, "selvedge.node.join-relay=" + authority.address());
-        } else {
-            roles.addObject().put("key", NodeManifestParser.CLOUD_AGENT).put("operator", "Exists");
-            List.of(
-                            NodeManifestParser.EDGE,
-                            IntentAssembler.CONNECTOR_LABEL,
-                            NodeManifestParser.AUTHORITY)
-                    .forEach(role ->
-                            roles.addObject().put("key", role).put("operator", "DoesNotExist"));
-        }
-        addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT)
-                .put("key", component.equals(CONNECTOR) ? PRIVATE_ENDPOINT : JOIN_ENDPOINT);
-        pod.withArray(CONTAINER + "/volumeMounts")
-                .addObject()
-                .put("name", "token")
-                .put("mountPath", "/var/run/secrets/selvedge");
-        pod.withArray("/spec/volumes")
-                .addObject()
-                .put("name", "token")
-                .withArray("/projected/sources")
-                .addObject()
-                .putObject("serviceAccountToken")
-                .put("path", "token")
-                .put("audience", joinConfig.audience());
-        return ObjectDiff.hashed(pod);
+  /**
+   * Returns the pod template for edges, cloud agents or connectors that join with a projected
+   * service account token.
+   */
+  static ObjectNode withToken(String component, AgentPodSettings workloads, JoinConfig joinConfig) {
+    var pod = withRootKey(joinConfig, agent(component, workloads));
+    var roles =
+        pod.withObject(AFFINITY)
+            .putArray("nodeSelectorTerms")
+            .addObject()
+            .putArray("matchExpressions");
+    if (component.equals(EDGE)) {
+      roles.addObject().put("key", NodeManifestParser.EDGE).put("operator", "Exists");
+      roles.addObject().put("key", NodeManifestParser.MIGRATION).put("operator", "DoesNotExist");
+    } else if (component.equals(CONNECTOR)) {
+      roles
+          .addObject()
+          .put("key", IntentAssembler.CONNECTOR_LABEL)
+          .put("operator", "In")
+          .putArray("values")
+          .add(NodeManifestParser.AS_AGENT);
+      var authority = Objects.requireNonNull(joinConfig.forConnectors());
+      addSetting(pod, "selvedge.node.join-relay=" + authority.address());
+    } else {
+      roles.addObject().put("key", NodeManifestParser.CLOUD_AGENT).put("operator", "Exists");
+      List.of(
+              NodeManifestParser.EDGE,
+              IntentAssembler.CONNECTOR_LABEL,
+              NodeManifestParser.AUTHORITY)
+          .forEach(role -> roles.addObject().put("key", role).put("operator", "DoesNotExist"));
     }
+    addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT)
+        .put("key", component.equals(CONNECTOR) ? PRIVATE_ENDPOINT : JOIN_ENDPOINT);
+    pod.withArray(CONTAINER + "/volumeMounts")
+        .addObject()
+        .put("name", "token")
+        .put("mountPath", "/var/run/secrets/selvedge");
+    pod.withArray("/spec/volumes")
+        .addObject()
+        .put("name", "token")
+        .withArray("/projected/sources")
+        .addObject()
+        .putObject("serviceAccountToken")
+        .put("path", "token")
+        .put("audience", joinConfig.audience());
+    return ObjectDiff.hashed(pod);
+  }
 
-    /**
-     * Returns the template for an edge's bare pod (a pod without a DaemonSet). Once the edge has
-     * joined, the template references no Secret or ConfigMap, so the kubelet can start the pod
-     * without the API server.
-     */
-    static ObjectNode ofBareEdge(
-            NodeFacts node, AgentPodSettings workloads, JoinConfig joinConfig) {
-        var pod = withRootKey(joinConfig, agent(EDGE, workloads));
-        pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
-        pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
-        if (joinConfig.invitations().containsKey(node.name())) {
-            addEnvFrom(pod, "secretKeyRef", invitationSecretName(node), INVITATION);
-        }
-        return ObjectDiff.hashed(pod);
+  /**
+   * Returns the template for an edge's bare pod (a pod without a DaemonSet). Once the edge has
+   * joined, the template references no Secret or ConfigMap, so the kubelet can start the pod
+   * without the API server.
+   */
+  static ObjectNode ofBareEdge(NodeFacts node, AgentPodSettings workloads, JoinConfig joinConfig) {
+    var pod = withRootKey(joinConfig, agent(EDGE, workloads));
+    pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
+    pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
+    if (joinConfig.invitations().containsKey(node.name())) {
+      addEnvFrom(pod, "secretKeyRef", invitationSecretName(node), INVITATION);
     }
+    return ObjectDiff.hashed(pod);
+  }
 
-    /**
-     * Returns a pod whose name includes a hash of its content. A repeated request therefore creates
-     * no duplicate, and KubeEdge never sees a changed pod under an old name.
-     */
-    static ObjectNode pod(NodeFacts node, ObjectNode template) {
-        var pod = withArguments(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
-        pod.withObject("/metadata")
-                .put("name", name("agent", node, pod.toString()))
-                .put("namespace", ManagedResourceKind.NAMESPACE);
-        return pod;
-    }
+  /**
+   * Returns a pod whose name includes a hash of its content. A repeated request therefore creates
+   * no duplicate, and KubeEdge never sees a changed pod under an old name.
+   */
+  static ObjectNode pod(NodeFacts node, ObjectNode template) {
+    var pod = withArguments(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
+    pod.withObject("/metadata")
+        .put("name", name("agent", node, pod.toString()))
+        .put("namespace", ManagedResourceKind.NAMESPACE);
+    return pod;
+  }
 
-    /**
-     * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash,
-     * so changing them restarts only that node's pod.
-     */
-    static ObjectNode daemonSet(
-            String component, ObjectNode template, Collection<NodeFacts> nodes) {
-        var set = ManagedResourceKind.DAEMON_SET.newObject(component);
-        set.set("spec", BASE_DAEMON_SET.path("spec").deepCopy());
-        set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
-        set.withObject("/spec").set("template", withArguments(template, nodes));
-        return set;
-    }
+  /**
+   * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash, so
+   * changing them restarts only that node's pod.
+   */
+  static ObjectNode daemonSet(String component, ObjectNode template, Collection<NodeFacts> nodes) {
+    var set = ManagedResourceKind.DAEMON_SET.newObject(component);
+    set.set("spec", BASE_DAEMON_SET.path("spec").deepCopy());
+    set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
+    set.withObject("/spec").set("template", withArguments(template, nodes));
+    return set;
+  }
 
-    static String invitationSecretName(NodeFacts node) {
-        return name(INVITATION, node, "");
-    }
+  static String invitationSecretName(NodeFacts node) {
+    return name(INVITATION, node, "");
+  }
 
-    static ObjectNode ownedBy(
-            ObjectNode object, String apiVersion, String kind, String name, String uid) {
-        object.withArray("/metadata/ownerReferences")
-                .addObject()
-                .put("apiVersion", apiVersion)
-                .put("kind", kind)
-                .put("name", name)
-                .put("uid", uid)
-                .put("controller", true);
-        return object;
-    }
+  static ObjectNode ownedBy(
+      ObjectNode object, String apiVersion, String kind, String name, String uid) {
+    object
+        .withArray("/metadata/ownerReferences")
+        .addObject()
+        .put("apiVersion", apiVersion)
+        .put("kind", kind)
+        .put("name", name)
+        .put("uid", uid)
+        .put("controller", true);
+    return object;
+  }
 
-    private static String name(String prefix, NodeFacts node, String content) {
-        var nodePart = Texts.truncate(node.name(), NODE_NAME_MAX).replace('.', '-');
-        return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
-    }
+  private static String name(String prefix, NodeFacts node, String content) {
+    var nodePart = Texts.truncate(node.name(), NODE_NAME_MAX).replace('.', '-');
+    return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
+  }
 
-    private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
-        var pod = template.deepCopy();
-        nodes.stream()
-                .flatMap(node -> AgentAnnotationTranslator.of(node).stream())
-                .forEach(argument -> pod.withArray(CONTAINER + "/args").add(argument));
-        return pod;
-    }
+  private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
+    var pod = template.deepCopy();
+    nodes.stream()
+        .flatMap(node -> AgentAnnotationTranslator.of(node).stream())
+        .forEach(argument -> pod.withArray(CONTAINER + "/args").add(argument));
+    return pod;
+  }
 
-    /** Appends a node setting, as {@code NAME=VALUE}, to the pod's {@code SELVEDGE_SETTINGS}. */
-    private static void addSetting(ObjectNode pod, String setting) {
-        var env = pod.withArray(CONTAINER + "/env");
-        for (var variable : env) {
-            if (variable.path("name").asText().equals(SETTINGS)) {
-                ((ObjectNode) variable)
-                        .put("value", variable.path("value").asText() + " " + setting);
-                return;
-            }
-        }
-        env.addObject().put("name", SETTINGS).put("value", setting);
+  /** Appends a node setting, as {@code NAME=VALUE}, to the pod's {@code SELVEDGE_SETTINGS}. */
+  private static void addSetting(ObjectNode pod, String setting) {
+    var env = pod.withArray(CONTAINER + "/env");
+    for (var variable : env) {
+      if (variable.path("name").asText().equals(SETTINGS)) {
+        ((ObjectNode) variable).put("value", variable.path("value").asText() + " " + setting);
+        return;
+      }
     }
+    env.addObject().put("name", SETTINGS).put("value", setting);
+  }
 
-    /** Adds a variable that is read from a Secret or ConfigMap, and returns the reference. */
-    private static ObjectNode addEnvFrom(ObjectNode pod, String source, String name, String key) {
-        return pod.withArray(CONTAINER + "/env")
-                .addObject()
-                .put("name", "SELVEDGE_" + key.toUpperCase(Locale.ROOT))
-                .withObject("/valueFrom/" + source)
-                .put("name", name)
-                .put("key", key)
-                .put("optional", true);
-    }
+  /** Adds a variable that is read from a Secret or ConfigMap, and returns the reference. */
+  private static ObjectNode addEnvFrom(ObjectNode pod, String source, String name, String key) {
+    return pod.withArray(CONTAINER + "/env")
+        .addObject()
+        .put("name", "SELVEDGE_" + key.toUpperCase(Locale.ROOT))
+        .withObject("/valueFrom/" + source)
+        .put("name", name)
+        .put("key", key)
+        .put("optional", true);
+  }
 
-    /**
-     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}, and the authority's
-     * ID in {@code SELVEDGE_AUTHORITY}. The entrypoint uses both to detect that its host has the
-     * keys of an earlier installation.
-     */
-    private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
-        pod.withArray(CONTAINER + "/env")
-                .addObject()
-                .put("name", "SELVEDGE_ROOT")
-                .put("value", joinConfig.root());
-        if (!joinConfig.authorityId().isEmpty()) {
-            pod.withArray(CONTAINER + "/env")
-                    .addObject()
-                    .put("name", "SELVEDGE_AUTHORITY")
-                    .put("value", joinConfig.authorityId());
-        }
-        return pod;
+  /**
+   * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}, and the authority's ID
+   * in {@code SELVEDGE_AUTHORITY}. The entrypoint uses both to detect that its host has the keys of
+   * an earlier installation.
+   */
+  private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
+    pod.withArray(CONTAINER + "/env")
+        .addObject()
+        .put("name", "SELVEDGE_ROOT")
+        .put("value", joinConfig.root());
+    if (!joinConfig.authorityId().isEmpty()) {
+      pod.withArray(CONTAINER + "/env")
+          .addObject()
+          .put("name", "SELVEDGE_AUTHORITY")
+          .put("value", joinConfig.authorityId());
     }
+    return pod;
+  }
 
-    static ObjectNode agent(String component, AgentPodSettings workloads) {
-        var pod = BASE_DAEMON_SET.withObject("/spec/template").deepCopy();
-        pod.withObject("/metadata/labels").put(COMPONENT, component);
-        pod.withObject("/spec")
-                .put("serviceAccountName", "agent")
-                .put("automountServiceAccountToken", false);
-        pod.withObject("/spec/initContainers/0").put("image", workloads.strongswanImage());
-        var container = pod.withObject(CONTAINER).put("image", workloads.image());
-        for (var secret : workloads.spec().path("imagePullSecrets")) {
-            pod.withArray("/spec/imagePullSecrets").addObject().set("name", secret);
-        }
-        for (var volume : pod.withArray("/spec/volumes")) {
-            var field = CNI_VOLUMES.get(volume.path("name").asText());
-            var path = field == null ? "" : workloads.spec().path(field).asText();
-            if (!path.isEmpty()) {
-                volume.withObject("/hostPath").put("path", path);
-            }
-        }
-        var resources =
-                workloads
-                        .spec()
-                        .path("resources")
-                        .path(component.equals(CLOUD_AGENT) ? "cloudAgent" : component);
-        if (!resources.isEmpty()) {
-            container.set(ObjectDiff.RESOURCES, resources);
-        }
-        if (component.equals(EDGE)) {
-            AgentAnnotationTranslator.settings(workloads.arguments())
-                    .forEach(setting -> addSetting(pod, setting));
-        }
-        if (workloads.servesMetrics()) {
-            addSetting(pod, "selvedge.node.metrics.cloud-port=7951");
-        }
-        return pod;
+  static ObjectNode agent(String component, AgentPodSettings workloads) {
+    var pod = BASE_DAEMON_SET.withObject("/spec/template").deepCopy();
+    pod.withObject("/metadata/labels").put(COMPONENT, component);
+    pod.withObject("/spec")
+        .put("serviceAccountName", "agent")
+        .put("automountServiceAccountToken", false);
+    pod.withObject("/spec/initContainers/0").put("image", workloads.strongswanImage());
+    var container = pod.withObject(CONTAINER).put("image", workloads.image());
+    for (var secret : workloads.spec().path("imagePullSecrets")) {
+      pod.withArray("/spec/imagePullSecrets").addObject().set("name", secret);
     }
+    for (var volume : pod.withArray("/spec/volumes")) {
+      var field = CNI_VOLUMES.get(volume.path("name").asText());
+      var path = field == null ? "" : workloads.spec().path(field).asText();
+      if (!path.isEmpty()) {
+        volume.withObject("/hostPath").put("path", path);
+      }
+    }
+    var resources =
+        workloads
+            .spec()
+            .path("resources")
+            .path(component.equals(CLOUD_AGENT) ? "cloudAgent" : component);
+    if (!resources.isEmpty()) {
+      container.set(ObjectDiff.RESOURCES, resources);
+    }
+    if (component.equals(EDGE)) {
+      AgentAnnotationTranslator.settings(workloads.arguments())
+          .forEach(setting -> addSetting(pod, setting));
+    }
+    if (workloads.servesMetrics()) {
+      addSetting(pod, "selvedge.node.metrics.cloud-port=7951");
+    }
+    return pod;
+  }
 
-    private static ObjectNode loadBase() {
-        try (var yaml = PodTemplates.class.getResourceAsStream("cloud.yaml")) {
-            return new ObjectMapper()
-                    .valueToTree(
-                            new Load(LoadSettings.builder().build()).loadFromInputStream(yaml));
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
-        }
+  private static ObjectNode loadBase() {
+    try (var yaml = PodTemplates.class.getResourceAsStream("cloud.yaml")) {
+      return new ObjectMapper()
+          .valueToTree(new Load(LoadSettings.builder().build()).loadFromInputStream(yaml));
+    } catch (IOException damaged) {
+      throw new UncheckedIOException(damaged);
     }
+  }
 }

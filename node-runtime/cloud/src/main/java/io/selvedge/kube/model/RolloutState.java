@@ -16,74 +16,74 @@ import java.util.regex.Pattern;
  * @param updates the nodes on which the rollout has begun, oldest first
  */
 public record RolloutState(
-        String release, String proven, boolean canaryPassed, Map<String, NodeUpdate> updates) {
-    private static final Pattern LINE =
-            Pattern.compile("(?m)^(\\S+) ([A-Z]+) (\\d+) (true|false) (\\S*)$");
+    String release, String proven, boolean canaryPassed, Map<String, NodeUpdate> updates) {
+  private static final Pattern LINE =
+      Pattern.compile("(?m)^(\\S+) ([A-Z]+) (\\d+) (true|false) (\\S*)$");
 
-    enum Stage {
-        STARTED,
-        /** The new pod runs, but the node has not been healthy yet. */
-        RUNNING,
-        HEALTHY,
-        /** The node was healthy with the new pod, and no longer is. */
-        RELAPSED,
-        /** The desired pod has changed again, for example by a rollback. */
-        SUPERSEDED
-    }
+  enum Stage {
+    STARTED,
+    /** The new pod runs, but the node has not been healthy yet. */
+    RUNNING,
+    HEALTHY,
+    /** The node was healthy with the new pod, and no longer is. */
+    RELAPSED,
+    /** The desired pod has changed again, for example by a rollback. */
+    SUPERSEDED
+  }
 
-    /**
-     * The update of one node.
-     *
-     * @param since the start of the stage, in seconds since the epoch
-     * @param wasHealthy whether the node was healthy before, and so must be healthy afterwards
-     * @param oldPod the UID of the pod to delete, in the first stage
-     */
-    record NodeUpdate(Stage stage, long since, boolean wasHealthy, String oldPod) {
-        NodeUpdate enter(Stage next, long now) {
-            return next == stage ? this : new NodeUpdate(next, now, wasHealthy, "");
-        }
+  /**
+   * The update of one node.
+   *
+   * @param since the start of the stage, in seconds since the epoch
+   * @param wasHealthy whether the node was healthy before, and so must be healthy afterwards
+   * @param oldPod the UID of the pod to delete, in the first stage
+   */
+  record NodeUpdate(Stage stage, long since, boolean wasHealthy, String oldPod) {
+    NodeUpdate enter(Stage next, long now) {
+      return next == stage ? this : new NodeUpdate(next, now, wasHealthy, "");
     }
+  }
 
-    public static RolloutState read(JsonNode data) {
-        var updates = new LinkedHashMap<String, NodeUpdate>();
-        for (var line : LINE.matcher(data.path("updates").asText()).results().toList()) {
-            updates.put(
-                    line.group(1),
-                    new NodeUpdate(
-                            Stage.valueOf(line.group(2)),
-                            Long.parseLong(line.group(3)),
-                            Boolean.parseBoolean(line.group(4)),
-                            line.group(5)));
-        }
-        return new RolloutState(
-                data.path("release").asText(),
-                data.path("proven").asText(),
-                data.path("canaryPassed").asBoolean(),
-                updates);
+  public static RolloutState read(JsonNode data) {
+    var updates = new LinkedHashMap<String, NodeUpdate>();
+    for (var line : LINE.matcher(data.path("updates").asText()).results().toList()) {
+      updates.put(
+          line.group(1),
+          new NodeUpdate(
+              Stage.valueOf(line.group(2)),
+              Long.parseLong(line.group(3)),
+              Boolean.parseBoolean(line.group(4)),
+              line.group(5)));
     }
+    return new RolloutState(
+        data.path("release").asText(),
+        data.path("proven").asText(),
+        data.path("canaryPassed").asBoolean(),
+        updates);
+  }
 
-    public ObjectNode writeTo(ObjectNode data) {
-        var lines = new StringBuilder();
-        updates.forEach((node, each) ->
-                lines.append(
-                        node
-                                + " "
-                                + each.stage
-                                + " "
-                                + each.since
-                                + " "
-                                + each.wasHealthy
-                                + " "
-                                + each.oldPod
-                                + "\n"));
-        return data.put("release", release)
-                .put("proven", proven)
-                .put("canaryPassed", String.valueOf(canaryPassed))
-                .put("updates", lines.toString());
-    }
+  public ObjectNode writeTo(ObjectNode data) {
+    var lines = new StringBuilder();
+    updates.forEach((node, each) ->
+        lines.append(
+            node
+                + " "
+                + each.stage
+                + " "
+                + each.since
+                + " "
+                + each.wasHealthy
+                + " "
+                + each.oldPod
+                + "\n"));
+    return data.put("release", release)
+        .put("proven", proven)
+        .put("canaryPassed", String.valueOf(canaryPassed))
+        .put("updates", lines.toString());
+  }
 
-    /** Returns the agent image of the proven release, or an empty string. */
-    public String provenImage() {
-        return proven.split(" ", 2)[0];
-    }
+  /** Returns the agent image of the proven release, or an empty string. */
+  public String provenImage() {
+    return proven.split(" ", 2)[0];
+  }
 }

@@ -16,54 +16,51 @@ import java.util.concurrent.ConcurrentHashMap;
  * cluster joins a host. Thread-safe.
  */
 public final class ClusterSetTokenCache implements ObjectListener {
-    /** The annotation of the Fabric that names a Secret in Selvedge's namespace. */
-    private static final String SECRET_ANNOTATION = "selvedge.io/cluster-token-secret";
+  /** The annotation of the Fabric that names a Secret in Selvedge's namespace. */
+  private static final String SECRET_ANNOTATION = "selvedge.io/cluster-token-secret";
 
-    private final Map<String, String> tokens = new ConcurrentHashMap<>();
-    private volatile String secretName = "";
+  private final Map<String, String> tokens = new ConcurrentHashMap<>();
+  private volatile String secretName = "";
 
-    @Override
-    public void onUpdate(
-            IntentObjectKind kind,
-            GenericKubernetesResource object,
-            IntentSourceReadResult.Snapshot declared) {
-        var metadata = object.getMetadata();
-        if (kind == IntentObjectKind.FABRIC) {
-            secretName =
-                    Objects.requireNonNullElse(metadata.getAnnotations(), Map.<String, String>of())
-                            .getOrDefault(SECRET_ANNOTATION, "");
-        } else if (kind == IntentObjectKind.CLUSTER && metadata.getDeletionTimestamp() != null) {
-            tokens.remove(metadata.getName());
-        } else if (kind == IntentObjectKind.CLUSTER) {
-            tokens.put(
-                    metadata.getName(),
-                    object.get("spec", "token") instanceof String token ? token : "");
-        }
+  @Override
+  public void onUpdate(
+      IntentObjectKind kind,
+      GenericKubernetesResource object,
+      IntentSourceReadResult.Snapshot declared) {
+    var metadata = object.getMetadata();
+    if (kind == IntentObjectKind.FABRIC) {
+      secretName =
+          Objects.requireNonNullElse(metadata.getAnnotations(), Map.<String, String>of())
+              .getOrDefault(SECRET_ANNOTATION, "");
+    } else if (kind == IntentObjectKind.CLUSTER && metadata.getDeletionTimestamp() != null) {
+      tokens.remove(metadata.getName());
+    } else if (kind == IntentObjectKind.CLUSTER) {
+      tokens.put(
+          metadata.getName(), object.get("spec", "token") instanceof String token ? token : "");
     }
+  }
 
-    @Override
-    public void onDelete(IntentObjectKind kind, String name) {
-        if (kind == IntentObjectKind.CLUSTER) {
-            tokens.remove(name);
-        }
+  @Override
+  public void onDelete(IntentObjectKind kind, String name) {
+    if (kind == IntentObjectKind.CLUSTER) {
+      tokens.remove(name);
     }
+  }
 
-    @Override
-    public void onList(IntentObjectKind kind, Set<String> names) {
-        if (kind == IntentObjectKind.CLUSTER) {
-            tokens.keySet().retainAll(names);
-        }
+  @Override
+  public void onList(IntentObjectKind kind, Set<String> names) {
+    if (kind == IntentObjectKind.CLUSTER) {
+      tokens.keySet().retainAll(names);
     }
+  }
 
-    /**
-     * Returns the token of each Cluster object by name, with an empty string for a missing field.
-     */
-    public Map<String, String> tokens() {
-        return Map.copyOf(tokens);
-    }
+  /** Returns the token of each Cluster object by name, with an empty string for a missing field. */
+  public Map<String, String> tokens() {
+    return Map.copyOf(tokens);
+  }
 
-    /** Returns the name of the Secret with this cluster's token, or an empty string. */
-    public String secretName() {
-        return secretName;
-    }
+  /** Returns the name of the Secret with this cluster's token, or an empty string. */
+  public String secretName() {
+    return secretName;
+  }
 }

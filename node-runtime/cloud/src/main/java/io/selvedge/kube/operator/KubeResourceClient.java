@@ -31,99 +31,95 @@ import org.slf4j.LoggerFactory;
  */
 public final class KubeResourceClient implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(KubeResourceClient.class);
-    private static final long PAGE_SIZE = 100;
+  private static final Logger LOG = LoggerFactory.getLogger(KubeResourceClient.class);
+  private static final long PAGE_SIZE = 100;
 
-    private final KubeApiClient client;
-    private final Map<ManagedResourceKind, Long> versions =
-            new EnumMap<>(ManagedResourceKind.class);
+  private final KubeApiClient client;
+  private final Map<ManagedResourceKind, Long> versions = new EnumMap<>(ManagedResourceKind.class);
 
-    public KubeResourceClient(KubeApiConnectionConfig access) throws IOException {
-        client = new KubeApiClient(access);
-    }
+  public KubeResourceClient(KubeApiConnectionConfig access) throws IOException {
+    client = new KubeApiClient(access);
+  }
 
-    /**
-     * Lists the objects of the given kinds directly from the API server. No cache is involved, so
-     * the result reflects all earlier writes.
-     */
-    public LiveKubeObjects list(Set<ManagedResourceKind> kinds) {
-        var objects =
-                new EnumMap<ManagedResourceKind, Map<String, JsonNode>>(ManagedResourceKind.class);
-        var pods = new ArrayList<AgentPod>();
-        var json = client.fabric8().getKubernetesSerialization();
-        for (var kind : kinds) {
-            Consumer<GenericKubernetesResource> collect =
-                    each -> {
-                        each.getMetadata().setManagedFields(null);
-                        var object = json.convertValue(each, JsonNode.class);
-                        if (kind != ManagedResourceKind.POD) {
-                            objects.computeIfAbsent(kind, _ -> new TreeMap<>())
-                                    .put(each.getMetadata().getName(), object);
-                        } else if (!AgentPod.isMirror(object)) {
-                            pods.add(AgentPod.of(object));
-                        }
-                    };
-            versions.put(kind, client.list(kind, PAGE_SIZE, collect));
-        }
-        return new LiveKubeObjects(objects, pods);
-    }
-
-    public void write(KubeWriteRequest write) {
-        switch (write) {
-            case KubeWriteRequest.Apply(var kind, var object) -> {
-                var _ = client.resource(kind, object).patch(KubeApiClient.applyAs(MANAGER));
+  /**
+   * Lists the objects of the given kinds directly from the API server. No cache is involved, so the
+   * result reflects all earlier writes.
+   */
+  public LiveKubeObjects list(Set<ManagedResourceKind> kinds) {
+    var objects =
+        new EnumMap<ManagedResourceKind, Map<String, JsonNode>>(ManagedResourceKind.class);
+    var pods = new ArrayList<AgentPod>();
+    var json = client.fabric8().getKubernetesSerialization();
+    for (var kind : kinds) {
+      Consumer<GenericKubernetesResource> collect =
+          each -> {
+            each.getMetadata().setManagedFields(null);
+            var object = json.convertValue(each, JsonNode.class);
+            if (kind != ManagedResourceKind.POD) {
+              objects
+                  .computeIfAbsent(kind, _ -> new TreeMap<>())
+                  .put(each.getMetadata().getName(), object);
+            } else if (!AgentPod.isMirror(object)) {
+              pods.add(AgentPod.of(object));
             }
-            case KubeWriteRequest.CreatePod(var pod) -> {
-                var _ = client.resource(ManagedResourceKind.POD, pod).create();
-            }
-            case KubeWriteRequest.Delete(var kind, var name, var uid) -> {
-                // Use a raw request, because the client's delete method does not support a UID
-                // precondition.
-                // Agent pods are replaced later, but the cleanup pods of an earlier installation
-                // must go.
-                var policy =
-                        kind == ManagedResourceKind.DAEMON_SET && !name.equals("uninstall")
-                                ? "Orphan"
-                                : "Background";
-                var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
-                var _ = client.fabric8().raw(KubeApiClient.path(kind) + "/" + name, "DELETE", body);
-                LOG.info("deleted {} {}", kind.kindName(), name);
-            }
-            case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
-                // The status subresource also accepts annotations, so the operator needs no
-                // permission to change a Node's spec.
-                var node =
-                        new ObjectMetaBuilder()
-                                .withName(name)
-                                .withUid(uid)
-                                .addToAnnotations(key, value);
-                client.applyStatus(IntentObjectKind.NODE, MANAGER, node.build(), Map.of());
-            }
-        }
+          };
+      versions.put(kind, client.list(kind, PAGE_SIZE, collect));
     }
+    return new LiveKubeObjects(objects, pods);
+  }
 
-    /**
-     * Starts watches that run the callback, on any thread, when a listed object may have changed.
-     * IPPools are excluded because they are watched together with the intent.
-     */
-    void onChange(Runnable callback) {
-        versions.forEach((kind, version) -> {
-            if (kind != ManagedResourceKind.IP_POOL) {
-                client.watch(
-                        kind,
-                        version,
-                        (action, _) -> {
-                            if (action != Watcher.Action.BOOKMARK) {
-                                callback.run();
-                            }
-                        },
-                        _ -> callback.run());
-            }
-        });
+  public void write(KubeWriteRequest write) {
+    switch (write) {
+      case KubeWriteRequest.Apply(var kind, var object) -> {
+        var _ = client.resource(kind, object).patch(KubeApiClient.applyAs(MANAGER));
+      }
+      case KubeWriteRequest.CreatePod(var pod) -> {
+        var _ = client.resource(ManagedResourceKind.POD, pod).create();
+      }
+      case KubeWriteRequest.Delete(var kind, var name, var uid) -> {
+        // Use a raw request, because the client's delete method does not support a UID
+        // precondition.
+        // Agent pods are replaced later, but the cleanup pods of an earlier installation
+        // must go.
+        var policy =
+            kind == ManagedResourceKind.DAEMON_SET && !name.equals("uninstall")
+                ? "Orphan"
+                : "Background";
+        var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
+        var _ = client.fabric8().raw(KubeApiClient.path(kind) + "/" + name, "DELETE", body);
+        LOG.info("deleted {} {}", kind.kindName(), name);
+      }
+      case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
+        // The status subresource also accepts annotations, so the operator needs no
+        // permission to change a Node's spec.
+        var node = new ObjectMetaBuilder().withName(name).withUid(uid).addToAnnotations(key, value);
+        client.applyStatus(IntentObjectKind.NODE, MANAGER, node.build(), Map.of());
+      }
     }
+  }
 
-    @Override
-    public void close() {
-        client.close();
-    }
+  /**
+   * Starts watches that run the callback, on any thread, when a listed object may have changed.
+   * IPPools are excluded because they are watched together with the intent.
+   */
+  void onChange(Runnable callback) {
+    versions.forEach((kind, version) -> {
+      if (kind != ManagedResourceKind.IP_POOL) {
+        client.watch(
+            kind,
+            version,
+            (action, _) -> {
+              if (action != Watcher.Action.BOOKMARK) {
+                callback.run();
+              }
+            },
+            _ -> callback.run());
+      }
+    });
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
 }

@@ -44,205 +44,195 @@ import org.jspecify.annotations.Nullable;
  * @param state the parent directory for the authority's directory and the node's data
  */
 public record FirstConnectorSetup(KubeApiClient cluster, String node, Path config, Path state) {
-    private static final String AUTHORITY_NODE = "selvedge.io/authority-node";
-    private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
-    private static final String REVOKED_NODES =
-            "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
-                    + JoinConfig.REVOKED_CONFIG_MAP;
+  private static final String AUTHORITY_NODE = "selvedge.io/authority-node";
+  private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
+  private static final String REVOKED_NODES =
+      "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
+          + JoinConfig.REVOKED_CONFIG_MAP;
 
-    /** The files of an authority directory that the Secret must contain. */
-    public static final List<String> FILES =
-            List.of(
-                    AuthorityDirectories.KEY_FILE,
-                    AuthorityDirectories.CA_KEY,
-                    AuthorityDirectories.CA_CERTIFICATE,
-                    AuthorityDirectories.TRUST_FILE,
-                    "root.pub");
+  /** The files of an authority directory that the Secret must contain. */
+  public static final List<String> FILES =
+      List.of(
+          AuthorityDirectories.KEY_FILE,
+          AuthorityDirectories.CA_KEY,
+          AuthorityDirectories.CA_CERTIFICATE,
+          AuthorityDirectories.TRUST_FILE,
+          "root.pub");
 
-    /**
-     * Performs as much of the setup as currently possible. Returns a description of what the setup
-     * is waiting for, or null when it is complete.
-     */
-    public @Nullable String advance() throws IOException {
-        if (Files.exists(config)) {
-            return null;
-        }
-        var fabrics = cluster.list(IntentObjectKind.FABRIC, "");
-        if (fabrics.isEmpty()) {
-            return "the Fabric resource, which the Helm chart creates";
-        }
-        var connectors = new ArrayList<String>();
-        fabrics.getFirst()
-                .at("/spec/connectors")
-                .forEach(each -> connectors.add(each.path("node").asText()));
-        var first =
-                fabrics.getFirst()
-                        .at("/metadata/annotations")
-                        .path(AUTHORITY_NODE)
-                        .asText(connectors.getFirst());
-        if (!first.equals(node)) {
-            return "'selvedge join' to be run in this pod: only %s enrolls automatically"
-                    .formatted(first);
-        }
-        boolean separate = !connectors.contains(node);
-        var missingLabel = separate ? missingLabel(connectors) : null;
-        if (missingLabel != null) {
-            return missingLabel;
-        }
-        if (fabrics.getFirst().path("status").has("conditions")) {
-            // The Fabric has conditions, so it has run before. Do not initialize it again: a new
-            // authority would know no edges, and no edge would trust its keys.
-            return ("%s and %s to be restored from a backup: this fabric has run before,"
-                            + " but this host has none of its state; run 'selvedge restore FILE'")
-                    .formatted(config.getParent(), state);
-        }
-        var directory = state.resolve("authority");
-        if (Files.notExists(directory)
-                && !installAuthority(directory, KubeObjects.name(fabrics.getFirst()))) {
-            return "the authority Secret: run 'kubectl -n selvedge create secret generic"
-                    + " authority --from-file=DIRECTORY'";
-        }
-        var enrollment = config.resolveSibling("enrollment");
-        if (Files.notExists(enrollment)) {
-            var nodes = new ArrayList<>(separate ? connectors : List.of());
-            nodes.add(node);
-            enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);
-        }
-        // Nodes that an earlier authority revoked must not join this authority automatically.
-        for (var revoked : cluster.list(REVOKED_NODES)) {
-            new AuthorityDirectory(directory)
-                    .deny(revoked.at("/data/nodes").asText().lines().toList());
-        }
-        cluster.delete(SECRETS + "/authority");
-        AtomicFile.write(
-                config,
-                """
-                selvedge.node {
-                  name = "%1$s", data-dir = "%2$s", enrollment = "%3$s"
-                  intent { kubernetes = in-cluster, state = "%4$s", registrations = "%4$s/registrations" }
-                  authority { journal = "h2:%4$s/journal", tokens.accepted = on }
-                }
-                """
-                        .formatted(node, state.resolve("node"), enrollment, directory));
-        return null;
+  /**
+   * Performs as much of the setup as currently possible. Returns a description of what the setup is
+   * waiting for, or null when it is complete.
+   */
+  public @Nullable String advance() throws IOException {
+    if (Files.exists(config)) {
+      return null;
     }
-
-    /**
-     * Returns a description of a label that is needed to separate the authority from the
-     * connectors, or null if all labels are right. A connector with another label value would be
-     * granted the role of an authority node.
-     */
-    private @Nullable String missingLabel(List<String> connectors) throws IOException {
-        var own = labels(node);
-        if (!own.has(NodeManifestParser.AUTHORITY)
-                || own.has(IntentAssembler.CONNECTOR_LABEL)
-                || own.has(NodeManifestParser.EDGE)) {
-            return "the labels of the authority's Node: run 'kubectl label node %s %s= %s- %s-'"
-                    .formatted(
-                            node,
-                            NodeManifestParser.AUTHORITY,
-                            IntentAssembler.CONNECTOR_LABEL,
-                            NodeManifestParser.EDGE);
-        }
-        for (var connector : connectors) {
-            if (!labels(connector)
-                    .path(IntentAssembler.CONNECTOR_LABEL)
-                    .asText()
-                    .equals(NodeManifestParser.AS_AGENT)) {
-                return "the label of a connector: run 'kubectl label --overwrite node %s %s=%s'"
-                        .formatted(
-                                connector,
-                                IntentAssembler.CONNECTOR_LABEL,
-                                NodeManifestParser.AS_AGENT);
-            }
-        }
-        return null;
+    var fabrics = cluster.list(IntentObjectKind.FABRIC, "");
+    if (fabrics.isEmpty()) {
+      return "the Fabric resource, which the Helm chart creates";
     }
-
-    private JsonNode labels(String name) throws IOException {
-        var found = findNode(name);
-        return found.isEmpty()
-                ? MissingNode.getInstance()
-                : found.getFirst().at("/metadata/labels");
+    var connectors = new ArrayList<String>();
+    fabrics
+        .getFirst()
+        .at("/spec/connectors")
+        .forEach(each -> connectors.add(each.path("node").asText()));
+    var first =
+        fabrics
+            .getFirst()
+            .at("/metadata/annotations")
+            .path(AUTHORITY_NODE)
+            .asText(connectors.getFirst());
+    if (!first.equals(node)) {
+      return "'selvedge join' to be run in this pod: only %s enrolls automatically"
+          .formatted(first);
     }
-
-    private List<ObjectNode> findNode(String name) throws IOException {
-        return cluster.list(IntentObjectKind.NODE, "?fieldSelector=metadata.name%3D" + name);
+    boolean separate = !connectors.contains(node);
+    var missingLabel = separate ? missingLabel(connectors) : null;
+    if (missingLabel != null) {
+      return missingLabel;
     }
-
-    /**
-     * Copies the authority's files from the Secret into the directory, and returns false if the
-     * Secret does not exist. An invalid Secret is not installed, so that it can be replaced.
-     */
-    private boolean installAuthority(Path directory, String fabric) throws IOException {
-        var secrets = cluster.list(SECRETS + "?fieldSelector=metadata.name%3Dauthority");
-        if (secrets.isEmpty()) {
-            return false;
-        }
-        var data = secrets.getFirst().path("data");
-        if (data.has("root.key") || !FILES.stream().allMatch(data::has)) {
-            throw invalidSecret(
-                    "must contain the directory created by 'selvedge enroll"
-                            + " authority', with the files "
-                            + String.join(", ", FILES));
-        }
-        var staged = SecretDirectory.begin(directory);
-        for (var file : FILES) {
-            AtomicFile.writeSecret(
-                    staged.stagingDir().resolve(file), data.path(file).binaryValue());
-        }
-        var secretFabric = new AuthorityDirectory(staged.stagingDir()).fabric();
-        if (!secretFabric.equals(fabric)) {
-            throw invalidSecret(
-                    "belongs to the fabric %s, but cluster.name is %s"
-                            .formatted(secretFabric, fabric));
-        }
-        new AuthorityDirectory(staged.stagingDir()).assignId();
-        staged.finish();
-        return true;
+    if (fabrics.getFirst().path("status").has("conditions")) {
+      // The Fabric has conditions, so it has run before. Do not initialize it again: a new
+      // authority would know no edges, and no edge would trust its keys.
+      return ("%s and %s to be restored from a backup: this fabric has run before,"
+              + " but this host has none of its state; run 'selvedge restore FILE'")
+          .formatted(config.getParent(), state);
     }
-
-    private static IOException invalidSecret(String problem) {
-        return new IOException(
-                "the Secret 'authority' " + problem + ": delete the Secret and create it again");
+    var directory = state.resolve("authority");
+    if (Files.notExists(directory)
+        && !installAuthority(directory, KubeObjects.name(fabrics.getFirst()))) {
+      return "the authority Secret: run 'kubectl -n selvedge create secret generic"
+          + " authority --from-file=DIRECTORY'";
     }
-
-    /**
-     * Enrolls this node, using only the objects that affect its own addresses. The authority reads
-     * the remaining objects once it is running.
-     */
-    private void enroll(
-            AuthorityDirectory authority,
-            List<ObjectNode> fabrics,
-            List<String> nodes,
-            Path enrollment)
-            throws IOException {
-        var objects = new ArrayList<>(fabrics);
-        for (var name : nodes) {
-            objects.addAll(findNode(name));
-        }
-        for (var kind : IntentObjectKind.topologyKinds()) {
-            if (!Set.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)
-                    .contains(kind)) {
-                objects.addAll(cluster.list(kind, ""));
-            }
-        }
-        var manifests = Files.createTempDirectory("cluster");
-        try {
-            for (var object : objects) {
-                var kind = KubeObjects.kind(object).toLowerCase(Locale.ROOT);
-                var file = manifests.resolve(kind + "-" + KubeObjects.name(object) + ".json");
-                Files.writeString(file, object.toPrettyString());
-            }
-            var journal = JournalSettings.parse("h2", "", authority.path());
-            new NodeEnrollment(
-                            authority,
-                            manifests,
-                            new OfflineGrantAwaiter(
-                                    journal, HostCidrsInUse.read(), /* hasPolicies= */ false))
-                    .enroll(new TreeMap<>(Map.of(node, enrollment)));
-        } finally {
-            HostInstaller.delete(manifests);
-        }
+    var enrollment = config.resolveSibling("enrollment");
+    if (Files.notExists(enrollment)) {
+      var nodes = new ArrayList<>(separate ? connectors : List.of());
+      nodes.add(node);
+      enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);
     }
+    // Nodes that an earlier authority revoked must not join this authority automatically.
+    for (var revoked : cluster.list(REVOKED_NODES)) {
+      new AuthorityDirectory(directory).deny(revoked.at("/data/nodes").asText().lines().toList());
+    }
+    cluster.delete(SECRETS + "/authority");
+    AtomicFile.write(
+        config,
+        """
+        selvedge.node {
+          name = "%1$s", data-dir = "%2$s", enrollment = "%3$s"
+          intent { kubernetes = in-cluster, state = "%4$s", registrations = "%4$s/registrations" }
+          authority { journal = "h2:%4$s/journal", tokens.accepted = on }
+        }
+        """
+            .formatted(node, state.resolve("node"), enrollment, directory));
+    return null;
+  }
+
+  /**
+   * Returns a description of a label that is needed to separate the authority from the connectors,
+   * or null if all labels are right. A connector with another label value would be granted the role
+   * of an authority node.
+   */
+  private @Nullable String missingLabel(List<String> connectors) throws IOException {
+    var own = labels(node);
+    if (!own.has(NodeManifestParser.AUTHORITY)
+        || own.has(IntentAssembler.CONNECTOR_LABEL)
+        || own.has(NodeManifestParser.EDGE)) {
+      return "the labels of the authority's Node: run 'kubectl label node %s %s= %s- %s-'"
+          .formatted(
+              node,
+              NodeManifestParser.AUTHORITY,
+              IntentAssembler.CONNECTOR_LABEL,
+              NodeManifestParser.EDGE);
+    }
+    for (var connector : connectors) {
+      if (!labels(connector)
+          .path(IntentAssembler.CONNECTOR_LABEL)
+          .asText()
+          .equals(NodeManifestParser.AS_AGENT)) {
+        return "the label of a connector: run 'kubectl label --overwrite node %s %s=%s'"
+            .formatted(connector, IntentAssembler.CONNECTOR_LABEL, NodeManifestParser.AS_AGENT);
+      }
+    }
+    return null;
+  }
+
+  private JsonNode labels(String name) throws IOException {
+    var found = findNode(name);
+    return found.isEmpty() ? MissingNode.getInstance() : found.getFirst().at("/metadata/labels");
+  }
+
+  private List<ObjectNode> findNode(String name) throws IOException {
+    return cluster.list(IntentObjectKind.NODE, "?fieldSelector=metadata.name%3D" + name);
+  }
+
+  /**
+   * Copies the authority's files from the Secret into the directory, and returns false if the
+   * Secret does not exist. An invalid Secret is not installed, so that it can be replaced.
+   */
+  private boolean installAuthority(Path directory, String fabric) throws IOException {
+    var secrets = cluster.list(SECRETS + "?fieldSelector=metadata.name%3Dauthority");
+    if (secrets.isEmpty()) {
+      return false;
+    }
+    var data = secrets.getFirst().path("data");
+    if (data.has("root.key") || !FILES.stream().allMatch(data::has)) {
+      throw invalidSecret(
+          "must contain the directory created by 'selvedge enroll"
+              + " authority', with the files "
+              + String.join(", ", FILES));
+    }
+    var staged = SecretDirectory.begin(directory);
+    for (var file : FILES) {
+      AtomicFile.writeSecret(staged.stagingDir().resolve(file), data.path(file).binaryValue());
+    }
+    var secretFabric = new AuthorityDirectory(staged.stagingDir()).fabric();
+    if (!secretFabric.equals(fabric)) {
+      throw invalidSecret(
+          "belongs to the fabric %s, but cluster.name is %s".formatted(secretFabric, fabric));
+    }
+    new AuthorityDirectory(staged.stagingDir()).assignId();
+    staged.finish();
+    return true;
+  }
+
+  private static IOException invalidSecret(String problem) {
+    return new IOException(
+        "the Secret 'authority' " + problem + ": delete the Secret and create it again");
+  }
+
+  /**
+   * Enrolls this node, using only the objects that affect its own addresses. The authority reads
+   * the remaining objects once it is running.
+   */
+  private void enroll(
+      AuthorityDirectory authority, List<ObjectNode> fabrics, List<String> nodes, Path enrollment)
+      throws IOException {
+    var objects = new ArrayList<>(fabrics);
+    for (var name : nodes) {
+      objects.addAll(findNode(name));
+    }
+    for (var kind : IntentObjectKind.topologyKinds()) {
+      if (!Set.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)
+          .contains(kind)) {
+        objects.addAll(cluster.list(kind, ""));
+      }
+    }
+    var manifests = Files.createTempDirectory("cluster");
+    try {
+      for (var object : objects) {
+        var kind = KubeObjects.kind(object).toLowerCase(Locale.ROOT);
+        var file = manifests.resolve(kind + "-" + KubeObjects.name(object) + ".json");
+        Files.writeString(file, object.toPrettyString());
+      }
+      var journal = JournalSettings.parse("h2", "", authority.path());
+      new NodeEnrollment(
+              authority,
+              manifests,
+              new OfflineGrantAwaiter(journal, HostCidrsInUse.read(), /* hasPolicies= */ false))
+          .enroll(new TreeMap<>(Map.of(node, enrollment)));
+    } finally {
+      HostInstaller.delete(manifests);
+    }
+  }
 }

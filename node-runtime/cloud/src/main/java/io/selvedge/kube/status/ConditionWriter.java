@@ -15,60 +15,53 @@ import java.util.UUID;
 
 /** Writes conditions to the status of an object, and records them as Events. */
 final class ConditionWriter {
-    private static final String MANAGER = "selvedge";
+  private static final String MANAGER = "selvedge";
 
-    /** The namespace in which Kubernetes stores the Events of cluster-scoped objects. */
-    private static final String EVENT_NAMESPACE = "default";
+  /** The namespace in which Kubernetes stores the Events of cluster-scoped objects. */
+  private static final String EVENT_NAMESPACE = "default";
 
-    private ConditionWriter() {}
+  private ConditionWriter() {}
 
-    /** Applies the object's conditions to its status subresource. */
-    static void writeStatus(ObjectApplier api, ObservedKubeObject object) throws IOException {
-        api.applyStatus(object.kind(), MANAGER, object.name(), null, object.status());
-    }
+  /** Applies the object's conditions to its status subresource. */
+  static void writeStatus(ObjectApplier api, ObservedKubeObject object) throws IOException {
+    api.applyStatus(object.kind(), MANAGER, object.name(), null, object.status());
+  }
 
-    /**
-     * Records an Event for a condition. Repeating the same condition updates the timestamps of the
-     * existing Event.
-     */
-    static void recordEvent(ObjectApplier api, ObservedKubeObject object, StatusCondition condition)
-            throws IOException {
-        var identity = object.uid() + condition.reason() + condition.message();
-        var time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
-        var namespace = Objects.requireNonNullElse(object.namespace(), EVENT_NAMESPACE);
-        var event =
-                new EventBuilder()
-                        .withNewMetadata()
-                        .withNamespace(namespace)
-                        .withName(
-                                MANAGER
-                                        + "."
-                                        + UUID.nameUUIDFromBytes(
-                                                identity.getBytes(StandardCharsets.UTF_8)))
-                        .endMetadata()
-                        .withNewInvolvedObject()
-                        .withApiVersion(object.kind().apiVersion())
-                        .withKind(object.kind().kindName())
-                        .withNamespace(object.namespace())
-                        .withName(object.simpleName())
-                        .withUid(object.uid())
-                        .endInvolvedObject()
-                        .withType(condition.status() == Status.TRUE ? "Normal" : "Warning")
-                        .withReason(condition.reason())
-                        .withMessage(
-                                "%s %s: %s"
-                                        .formatted(
-                                                object.kind().kindName(),
-                                                object.name(),
-                                                condition.message()))
-                        .withFirstTimestamp(time)
-                        .withLastTimestamp(time)
-                        .withCount(1)
-                        .withNewSource()
-                        .withComponent(MANAGER)
-                        .endSource()
-                        .build();
-        var events = api.client().fabric8().v1().events().inNamespace(namespace);
-        var _ = events.resource(event).patch(KubeApiClient.applyAs(MANAGER));
-    }
+  /**
+   * Records an Event for a condition. Repeating the same condition updates the timestamps of the
+   * existing Event.
+   */
+  static void recordEvent(ObjectApplier api, ObservedKubeObject object, StatusCondition condition)
+      throws IOException {
+    var identity = object.uid() + condition.reason() + condition.message();
+    var time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+    var namespace = Objects.requireNonNullElse(object.namespace(), EVENT_NAMESPACE);
+    var event =
+        new EventBuilder()
+            .withNewMetadata()
+            .withNamespace(namespace)
+            .withName(
+                MANAGER + "." + UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)))
+            .endMetadata()
+            .withNewInvolvedObject()
+            .withApiVersion(object.kind().apiVersion())
+            .withKind(object.kind().kindName())
+            .withNamespace(object.namespace())
+            .withName(object.simpleName())
+            .withUid(object.uid())
+            .endInvolvedObject()
+            .withType(condition.status() == Status.TRUE ? "Normal" : "Warning")
+            .withReason(condition.reason())
+            .withMessage(
+                "%s %s: %s".formatted(object.kind().kindName(), object.name(), condition.message()))
+            .withFirstTimestamp(time)
+            .withLastTimestamp(time)
+            .withCount(1)
+            .withNewSource()
+            .withComponent(MANAGER)
+            .endSource()
+            .build();
+    var events = api.client().fabric8().v1().events().inNamespace(namespace);
+    var _ = events.resource(event).patch(KubeApiClient.applyAs(MANAGER));
+  }
 }

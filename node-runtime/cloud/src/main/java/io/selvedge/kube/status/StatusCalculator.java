@@ -41,468 +41,454 @@ import org.jspecify.annotations.Nullable;
  * @param reports the results in the poll, by node name
  */
 record StatusCalculator(
-        IntentWithErrors desired,
-        Set<String> locations,
-        @Nullable FabricHealth poll,
-        Map<String, NodeCheckResult> reports,
-        Set<String> unreachableKubelets) {
-    /** The reason for an offline edge that Kubernetes still considers reachable. */
-    static final String DISCONNECTED = "NodesDisconnected";
+    IntentWithErrors desired,
+    Set<String> locations,
+    @Nullable FabricHealth poll,
+    Map<String, NodeCheckResult> reports,
+    Set<String> unreachableKubelets) {
+  /** The reason for an offline edge that Kubernetes still considers reachable. */
+  static final String DISCONNECTED = "NodesDisconnected";
 
-    private static final int MAX_LISTED_NAMES = 5;
-    private static final int MAX_LISTED_CAUSES = 3;
+  private static final int MAX_LISTED_NAMES = 5;
+  private static final int MAX_LISTED_CAUSES = 3;
 
-    /**
-     * The name that represents all connectors of a Community when its tunnels are counted.
-     * Connectors are treated as one member, because each node needs only one tunnel to the group.
-     */
-    private static final String CONNECTORS = "the connectors";
+  /**
+   * The name that represents all connectors of a Community when its tunnels are counted. Connectors
+   * are treated as one member, because each node needs only one tunnel to the group.
+   */
+  private static final String CONNECTORS = "the connectors";
 
-    private static final StatusCondition NOT_POLLED =
-            new StatusCondition(
-                    Status.UNKNOWN,
-                    "NotPolled",
-                    "the nodes cannot be polled for their health at the moment");
+  private static final StatusCondition NOT_POLLED =
+      new StatusCondition(
+          Status.UNKNOWN, "NotPolled", "the nodes cannot be polled for their health at the moment");
 
-    StatusCalculator(IntentWithErrors desired, Set<String> locations, @Nullable FabricHealth poll) {
-        this(
-                desired,
-                locations,
-                poll,
-                poll == null ? Map.of() : poll.nodesByName(),
-                desired.unreachableKubelets());
+  StatusCalculator(IntentWithErrors desired, Set<String> locations, @Nullable FabricHealth poll) {
+    this(
+        desired,
+        locations,
+        poll,
+        poll == null ? Map.of() : poll.nodesByName(),
+        desired.unreachableKubelets());
+  }
+
+  /** Two endpoints that should be able to reach each other, ordered by name. */
+  private record ExpectedReachablePair(String low, String high)
+      implements Comparable<ExpectedReachablePair> {
+    static ExpectedReachablePair of(String one, String other) {
+      return one.compareTo(other) < 0
+          ? new ExpectedReachablePair(one, other)
+          : new ExpectedReachablePair(other, one);
     }
 
-    /** Two endpoints that should be able to reach each other, ordered by name. */
-    private record ExpectedReachablePair(String low, String high)
-            implements Comparable<ExpectedReachablePair> {
-        static ExpectedReachablePair of(String one, String other) {
-            return one.compareTo(other) < 0
-                    ? new ExpectedReachablePair(one, other)
-                    : new ExpectedReachablePair(other, one);
-        }
-
-        @Override
-        public int compareTo(ExpectedReachablePair other) {
-            int byLow = low.compareTo(other.low);
-            return byLow != 0 ? byLow : high.compareTo(other.high);
-        }
-
-        @Override
-        public String toString() {
-            return low + " and " + high;
-        }
+    @Override
+    public int compareTo(ExpectedReachablePair other) {
+      int byLow = low.compareTo(other.low);
+      return byLow != 0 ? byLow : high.compareTo(other.high);
     }
 
-    /**
-     * Returns the conditions of an object. Returns none if the intent does not reflect the object's
-     * current content yet, or if Selvedge writes no status for its kind.
-     */
-    SortedMap<ConditionType, StatusCondition> of(ObservedKubeObject object) {
-        var conditions = new TreeMap<ConditionType, StatusCondition>();
-        if (!desired.reflects(object)) {
-            return conditions;
+    @Override
+    public String toString() {
+      return low + " and " + high;
+    }
+  }
+
+  /**
+   * Returns the conditions of an object. Returns none if the intent does not reflect the object's
+   * current content yet, or if Selvedge writes no status for its kind.
+   */
+  SortedMap<ConditionType, StatusCondition> of(ObservedKubeObject object) {
+    var conditions = new TreeMap<ConditionType, StatusCondition>();
+    if (!desired.reflects(object)) {
+      return conditions;
+    }
+    switch (object.kind()) {
+      case FABRIC -> {
+        conditions.put(
+            ConditionType.CONFIRMATION_REQUIRED,
+            new AcceptedConditions(desired).confirmationRequired());
+        conditions.put(ConditionType.ACCEPTED, accepted(object));
+        conditions.put(ConditionType.HEALTHY, poll == null ? NOT_POLLED : fabric(poll));
+      }
+      case COMMUNITY -> {
+        conditions.put(ConditionType.ACCEPTED, accepted(object));
+        conditions.put(ConditionType.HEALTHY, community(object.name()));
+        conditions.compute(
+            ConditionType.LABELS_PROTECTED, (_, _) -> unprotectedLabels(object.name()));
+      }
+      case NODE -> {
+        // Set the Accepted condition on a Node only while it has an error, because other
+        // tools treat extra Node conditions as problems.
+        var accepted = accepted(object);
+        if (accepted.status() == Status.FALSE) {
+          conditions.put(ConditionType.ACCEPTED, accepted);
         }
-        switch (object.kind()) {
-            case FABRIC -> {
-                conditions.put(
-                        ConditionType.CONFIRMATION_REQUIRED,
-                        new AcceptedConditions(desired).confirmationRequired());
-                conditions.put(ConditionType.ACCEPTED, accepted(object));
-                conditions.put(ConditionType.HEALTHY, poll == null ? NOT_POLLED : fabric(poll));
+        conditions.put(ConditionType.HEALTHY, poll == null ? NOT_POLLED : node(object.name()));
+      }
+      case CLUSTER, GLOBAL_SERVICE -> conditions.put(ConditionType.ACCEPTED, accepted(object));
+      default -> {}
+    }
+    if (!object.isNode() && !conditions.isEmpty()) {
+      var ready = new AcceptedConditions(desired).ready(object);
+      conditions.put(ConditionType.READY, ready);
+      if (ready.status() == Status.FALSE) {
+        conditions.put(
+            ConditionType.STALLED,
+            new StatusCondition(Status.TRUE, ready.reason(), ready.message()));
+      }
+    }
+    return conditions;
+  }
+
+  private StatusCondition accepted(ObservedKubeObject object) {
+    return new AcceptedConditions(desired).of(object, locations);
+  }
+
+  /**
+   * Returns the fabric's health. An edge that neither Kubernetes nor Selvedge reaches is not a
+   * fault.
+   */
+  private StatusCondition fabric(FabricHealth poll) {
+    var intent = desired.intent();
+    if (intent == null) {
+      return NOT_POLLED;
+    }
+    var offline = new TreeSet<String>();
+    var missing = new TreeSet<String>();
+    intent
+        .nodes()
+        .forEach((name, node) -> {
+          var report = reports.get(name);
+          boolean isEdge = node.roles().contains(Role.EDGE);
+          if (isEdge && isSwitchedOff(name) && (report == null || !report.responded())) {
+            offline.add(name);
+          } else if (report == null
+              && (isEdge || node.roles().contains(Role.CONNECTOR))
+              && !intent.labels(name).containsKey(NodeManifestParser.MIGRATION)) {
+            missing.add(name);
+          }
+        });
+    if (!missing.isEmpty()) {
+      return notJoined(missing, null);
+    }
+    var culprits = culprits(poll, node -> !offline.contains(node.node()));
+    boolean degraded =
+        poll.nodes().stream().anyMatch(node -> !offline.containsAll(node.unresponsive()));
+    if (degraded || !culprits.isEmpty()) {
+      return new StatusCondition(
+          Status.FALSE,
+          degraded
+              ? "TunnelsDegraded"
+              : poll.nodes().stream().anyMatch(NodeCheckResult::isCulprit)
+                  ? "NodeFault"
+                  : DISCONNECTED,
+          describe(culprits, "not all tunnels are healthy"));
+    }
+    var inconclusive =
+        poll.nodes().stream()
+            .filter(node -> !node.isConclusive() && !offline.contains(node.node()))
+            .map(NodeCheckResult::node)
+            .toList();
+    if (!inconclusive.isEmpty()) {
+      return inconclusive(inconclusive, null);
+    }
+    return offline.isEmpty()
+        ? allHealthy(null)
+        : new StatusCondition(
+            Status.TRUE,
+            "NodesOffline",
+            "all reachable nodes are healthy; offline: " + abbreviate(offline));
+  }
+
+  /**
+   * Returns a message for each selected node that is broken, and one for those that are offline.
+   */
+  private static List<String> culprits(FabricHealth poll, Predicate<NodeCheckResult> selected) {
+    var nodes = poll.nodes().stream().filter(selected).toList();
+    var messages =
+        new ArrayList<>(
+            nodes.stream()
+                .filter(NodeCheckResult::isCulprit)
+                .map(node -> node.node() + ": " + node.cause())
+                .toList());
+    var offline =
+        nodes.stream().map(NodeCheckResult::node).filter(poll.offlineNodes()::contains).toList();
+    if (!offline.isEmpty()) {
+      boolean anyTunnel = poll.nodes().stream().anyMatch(node -> node.healthy() > 0);
+      messages.add(
+          abbreviate(offline)
+              + ": offline"
+              + (anyTunnel
+                  ? ""
+                  : " (no tunnel works, so also check the public address and ports of the"
+                      + " connectors)"));
+    }
+    return messages;
+  }
+
+  /** Joins the messages about the culprits, or uses the fallback if there are none. */
+  private static String describe(List<String> culprits, String fallback) {
+    var listed = culprits.stream().limit(MAX_LISTED_CAUSES).collect(Collectors.joining("\n"));
+    int more = culprits.size() - MAX_LISTED_CAUSES;
+    return AcceptedConditions.truncate(
+        (culprits.isEmpty() ? fallback : listed)
+            + (more > 0 ? "\nand %d more".formatted(more) : "")
+            + "; run 'selvedge doctor' for details");
+  }
+
+  private StatusCondition node(String name) {
+    var report = reports.get(name);
+    if (report == null) {
+      return notJoined(List.of(name), null);
+    }
+    if (report.isOffline()) {
+      return new StatusCondition(Status.UNKNOWN, "Offline", "the node is offline");
+    }
+    if (report.isCulprit()) {
+      var reason =
+          report.reason() == LocalNodeHealth.Reason.FAULT
+              ? "NodeFault"
+              : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
+      return new StatusCondition(Status.FALSE, reason, report.cause());
+    }
+    return report.isConclusive()
+        ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy")
+        : inconclusive(List.of(name), null);
+  }
+
+  private StatusCondition community(String name) {
+    var intent = desired.intent();
+    var community = intent == null ? null : intent.communities().get(name);
+    if (poll == null) {
+      return NOT_POLLED;
+    }
+    return intent == null || community == null
+        ? new StatusCondition(
+            Status.FALSE, "NotAccepted", "the Community was not accepted and has no effect")
+        : community.selection().splitBy().isEmpty()
+            ? community(community, intent, poll)
+            : split(name, intent, poll);
+  }
+
+  /** Returns the Communities into which a label splits a Community. */
+  private static Collection<CommunityIntent> parts(String name, Intent intent) {
+    return PersistentSortedMap.withPrefix(
+            PersistentSortedMap.copyOf(intent.communities()), name + "=")
+        .values();
+  }
+
+  /** Returns the health of the worst part of a split Community, with the tunnels of all parts. */
+  private StatusCondition split(String name, Intent intent, FabricHealth poll) {
+    var worst =
+        new StatusCondition(
+            Status.FALSE,
+            "NoTunnels",
+            "no tunnels are needed: no two selected edges have the same value of the label");
+    var severity = List.of(Status.TRUE, Status.UNKNOWN, Status.FALSE);
+    int planned = 0;
+    int healthy = 0;
+    for (var part : parts(name, intent)) {
+      var condition = community(part, intent, poll);
+      var tunnels = condition.tunnels();
+      if (tunnels != null && tunnels.planned() > 0) {
+        if (planned == 0
+            || severity.indexOf(condition.status()) > severity.indexOf(worst.status())) {
+          worst = condition;
+        }
+        planned += tunnels.planned();
+        healthy += tunnels.healthy();
+      }
+    }
+    return new StatusCondition(
+        worst.status(), worst.reason(), worst.message(), new TunnelCount(planned, healthy));
+  }
+
+  /** Returns a warning whose text, and so its Event, changes with the members, or null. */
+  private @Nullable StatusCondition unprotectedLabels(String name) {
+    var intent = desired.intent();
+    var community = intent == null ? null : intent.communities().get(name);
+    if (intent == null || community == null || community.selection().warning().isEmpty()) {
+      return null;
+    }
+    var members =
+        Stream.concat(Stream.of(community), parts(name, intent).stream())
+            .map(CommunityIntent::members)
+            .toList();
+    return new StatusCondition(
+        Status.FALSE,
+        "NodesCanSetLabels",
+        "%s. It now has %d members (checksum %s); 'selvedge history' shows who joined"
+            .formatted(
+                community.selection().warning(),
+                members.stream().mapToInt(Set::size).sum(),
+                Digests.shortHex(members.toString())));
+  }
+
+  private StatusCondition community(CommunityIntent desired, Intent intent, FabricHealth poll) {
+    var members = new TreeSet<String>();
+    desired.members().forEach(each -> members.add(each.substring(each.indexOf('.') + 1)));
+    var connectors = intent.fabric().connectors().keySet();
+    var endpoints = new TreeSet<String>();
+    members.forEach(each -> endpoints.add(connectors.contains(each) ? CONNECTORS : each));
+    if (endpoints.size() < 2 && intent.clusterSet().communities().containsKey(desired.name())) {
+      return new StatusCondition(
+          Status.TRUE,
+          "Shared",
+          "no tunnels are needed within this cluster; the Cluster objects show the tunnels to other"
+              + " clusters",
+          new TunnelCount(0, 0));
+    }
+    if (endpoints.size() < 2) {
+      return new StatusCondition(
+          Status.FALSE,
+          "NoTunnels",
+          "no tunnels are needed: the Community has fewer than two members",
+          new TunnelCount(0, 0));
+    }
+
+    var unreachable = new TreeSet<ExpectedReachablePair>();
+    Stream.concat(members.stream(), connectors.stream())
+        .forEach(node -> {
+          var report = reports.get(node);
+          var endpoint = connectors.contains(node) ? CONNECTORS : node;
+          for (var peer :
+              report != null && endpoints.contains(endpoint)
+                  ? report.unresponsive()
+                  : List.<String>of()) {
+            var other = connectors.contains(peer) ? CONNECTORS : peer;
+            if (endpoints.contains(other) && !other.equals(endpoint)) {
+              unreachable.add(ExpectedReachablePair.of(endpoint, other));
             }
-            case COMMUNITY -> {
-                conditions.put(ConditionType.ACCEPTED, accepted(object));
-                conditions.put(ConditionType.HEALTHY, community(object.name()));
-                conditions.compute(
-                        ConditionType.LABELS_PROTECTED, (_, _) -> unprotectedLabels(object.name()));
-            }
-            case NODE -> {
-                // Set the Accepted condition on a Node only while it has an error, because other
-                // tools treat extra Node conditions as problems.
-                var accepted = accepted(object);
-                if (accepted.status() == Status.FALSE) {
-                    conditions.put(ConditionType.ACCEPTED, accepted);
-                }
-                conditions.put(
-                        ConditionType.HEALTHY, poll == null ? NOT_POLLED : node(object.name()));
-            }
-            case CLUSTER, GLOBAL_SERVICE ->
-                    conditions.put(ConditionType.ACCEPTED, accepted(object));
-            default -> {}
-        }
-        if (!object.isNode() && !conditions.isEmpty()) {
-            var ready = new AcceptedConditions(desired).ready(object);
-            conditions.put(ConditionType.READY, ready);
-            if (ready.status() == Status.FALSE) {
-                conditions.put(
-                        ConditionType.STALLED,
-                        new StatusCondition(Status.TRUE, ready.reason(), ready.message()));
-            }
-        }
-        return conditions;
+          }
+        });
+    unreachable.addAll(unreachableViaConnector(endpoints, intent));
+    var reporting = new TreeSet<String>();
+    for (var endpoint : endpoints) {
+      var report = reports.get(endpoint);
+      if (endpoint.equals(CONNECTORS) || (report != null && report.isConclusive())) {
+        reporting.add(endpoint);
+      }
     }
+    long reportedDown =
+        unreachable.stream()
+            .filter(pair -> reporting.contains(pair.low()) && reporting.contains(pair.high()))
+            .count();
+    var tunnels =
+        new TunnelCount(
+            pairs(endpoints.size()), pairs(reporting.size()) - Math.toIntExact(reportedDown));
 
-    private StatusCondition accepted(ObservedKubeObject object) {
-        return new AcceptedConditions(desired).of(object, locations);
+    var missingMembers = new TreeSet<>(members);
+    missingMembers.removeAll(reports.keySet());
+    if (!missingMembers.isEmpty()) {
+      return notJoined(missingMembers, tunnels);
     }
-
-    /**
-     * Returns the fabric's health. An edge that neither Kubernetes nor Selvedge reaches is not a
-     * fault.
-     */
-    private StatusCondition fabric(FabricHealth poll) {
-        var intent = desired.intent();
-        if (intent == null) {
-            return NOT_POLLED;
-        }
-        var offline = new TreeSet<String>();
-        var missing = new TreeSet<String>();
-        intent.nodes()
-                .forEach((name, node) -> {
-                    var report = reports.get(name);
-                    boolean isEdge = node.roles().contains(Role.EDGE);
-                    if (isEdge && isSwitchedOff(name) && (report == null || !report.responded())) {
-                        offline.add(name);
-                    } else if (report == null
-                            && (isEdge || node.roles().contains(Role.CONNECTOR))
-                            && !intent.labels(name).containsKey(NodeManifestParser.MIGRATION)) {
-                        missing.add(name);
-                    }
-                });
-        if (!missing.isEmpty()) {
-            return notJoined(missing, null);
-        }
-        var culprits = culprits(poll, node -> !offline.contains(node.node()));
-        boolean degraded =
-                poll.nodes().stream().anyMatch(node -> !offline.containsAll(node.unresponsive()));
-        if (degraded || !culprits.isEmpty()) {
-            return new StatusCondition(
-                    Status.FALSE,
-                    degraded
-                            ? "TunnelsDegraded"
-                            : poll.nodes().stream().anyMatch(NodeCheckResult::isCulprit)
-                                    ? "NodeFault"
-                                    : DISCONNECTED,
-                    describe(culprits, "not all tunnels are healthy"));
-        }
-        var inconclusive =
-                poll.nodes().stream()
-                        .filter(node -> !node.isConclusive() && !offline.contains(node.node()))
-                        .map(NodeCheckResult::node)
-                        .toList();
-        if (!inconclusive.isEmpty()) {
-            return inconclusive(inconclusive, null);
-        }
-        return offline.isEmpty()
-                ? allHealthy(null)
-                : new StatusCondition(
-                        Status.TRUE,
-                        "NodesOffline",
-                        "all reachable nodes are healthy; offline: " + abbreviate(offline));
+    if (!unreachable.isEmpty()) {
+      var affected = new TreeSet<String>();
+      unreachable.forEach(pair -> affected.addAll(List.of(pair.low(), pair.high())));
+      // Connectors also relay traffic between members. A node whose only problem is the fault
+      // of a component is not the cause, unless its own tunnels fail.
+      Predicate<NodeCheckResult> involved =
+          node ->
+              (affected.contains(node.node()) || connectors.contains(node.node()))
+                  && !(node.reason() == LocalNodeHealth.Reason.FAULT
+                      && node.unresponsive().isEmpty());
+      return new StatusCondition(
+          Status.FALSE,
+          "TunnelsDegraded",
+          describe(culprits(poll, involved), "no connectivity between " + abbreviate(unreachable)),
+          tunnels);
     }
-
-    /**
-     * Returns a message for each selected node that is broken, and one for those that are offline.
-     */
-    private static List<String> culprits(FabricHealth poll, Predicate<NodeCheckResult> selected) {
-        var nodes = poll.nodes().stream().filter(selected).toList();
-        var messages =
-                new ArrayList<>(
-                        nodes.stream()
-                                .filter(NodeCheckResult::isCulprit)
-                                .map(node -> node.node() + ": " + node.cause())
-                                .toList());
-        var offline =
-                nodes.stream()
-                        .map(NodeCheckResult::node)
-                        .filter(poll.offlineNodes()::contains)
-                        .toList();
-        if (!offline.isEmpty()) {
-            boolean anyTunnel = poll.nodes().stream().anyMatch(node -> node.healthy() > 0);
-            messages.add(
-                    abbreviate(offline)
-                            + ": offline"
-                            + (anyTunnel
-                                    ? ""
-                                    : " (no tunnel works, so also check the public address and ports of the connectors)"));
-        }
-        return messages;
+    var known = new TreeSet<>(poll.communities().getOrDefault(desired.name(), List.of()));
+    if (!known.equals(members)) {
+      return new StatusCondition(
+          Status.UNKNOWN,
+          "NotPropagated",
+          "the Community has not been propagated to the nodes yet",
+          new TunnelCount(tunnels.planned(), 0));
     }
-
-    /** Joins the messages about the culprits, or uses the fallback if there are none. */
-    private static String describe(List<String> culprits, String fallback) {
-        var listed = culprits.stream().limit(MAX_LISTED_CAUSES).collect(Collectors.joining("\n"));
-        int more = culprits.size() - MAX_LISTED_CAUSES;
-        return AcceptedConditions.truncate(
-                (culprits.isEmpty() ? fallback : listed)
-                        + (more > 0 ? "\nand %d more".formatted(more) : "")
-                        + "; run 'selvedge doctor' for details");
+    var inconclusive = new TreeSet<>(endpoints);
+    inconclusive.removeAll(reporting);
+    if (!inconclusive.isEmpty()
+        && inconclusive.stream()
+            .map(reports::get)
+            .allMatch(report -> report != null && report.isOffline())) {
+      boolean confirmed = inconclusive.stream().allMatch(this::isSwitchedOff);
+      return new StatusCondition(
+          confirmed ? Status.TRUE : Status.FALSE,
+          confirmed ? "NodesOffline" : DISCONNECTED,
+          "all reachable nodes are healthy; offline: " + abbreviate(inconclusive),
+          tunnels);
     }
+    return inconclusive.isEmpty() ? allHealthy(tunnels) : inconclusive(inconclusive, tunnels);
+  }
 
-    private StatusCondition node(String name) {
-        var report = reports.get(name);
-        if (report == null) {
-            return notJoined(List.of(name), null);
-        }
-        if (report.isOffline()) {
-            return new StatusCondition(Status.UNKNOWN, "Offline", "the node is offline");
-        }
-        if (report.isCulprit()) {
-            var reason =
-                    report.reason() == LocalNodeHealth.Reason.FAULT
-                            ? "NodeFault"
-                            : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
-            return new StatusCondition(Status.FALSE, reason, report.cause());
-        }
-        return report.isConclusive()
-                ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy")
-                : inconclusive(List.of(name), null);
+  /** Returns whether more than the lost tunnels indicates that an edge is offline. */
+  private boolean isSwitchedOff(String edge) {
+    var report = reports.get(edge);
+    return unreachableKubelets.contains(edge) || (report != null && report.isIdleSpare());
+  }
+
+  private static int pairs(int endpoints) {
+    return endpoints * (endpoints - 1) / 2;
+  }
+
+  private static StatusCondition allHealthy(@Nullable TunnelCount tunnels) {
+    return new StatusCondition(Status.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
+  }
+
+  private static StatusCondition notJoined(
+      Collection<String> nodes, @Nullable TunnelCount tunnels) {
+    return new StatusCondition(
+        Status.FALSE,
+        "NotJoined",
+        "no host has joined as %s; run 'selvedge doctor' to see the next step"
+            .formatted(abbreviate(nodes)),
+        tunnels);
+  }
+
+  private static StatusCondition inconclusive(
+      Collection<String> nodes, @Nullable TunnelCount tunnels) {
+    return new StatusCondition(
+        Status.UNKNOWN,
+        "NodeUnresponsive",
+        ("no current health report from %s: the node is offline, overloaded"
+                + " or disconnected, or has not received the latest change yet")
+            .formatted(abbreviate(nodes)),
+        tunnels);
+  }
+
+  private static String abbreviate(Collection<?> names) {
+    return Texts.abbreviate(names, MAX_LISTED_NAMES);
+  }
+
+  /**
+   * Returns the pairs of cloud node and edge that cannot communicate because one of the two cannot
+   * reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then have no
+   * tunnels to edges, and their traffic passes through the connector.
+   */
+  private List<ExpectedReachablePair> unreachableViaConnector(
+      Set<String> endpoints, Intent intent) {
+    var cloud = intent.fabric().cloud();
+    if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
+      return List.of();
     }
-
-    private StatusCondition community(String name) {
-        var intent = desired.intent();
-        var community = intent == null ? null : intent.communities().get(name);
-        if (poll == null) {
-            return NOT_POLLED;
-        }
-        return intent == null || community == null
-                ? new StatusCondition(
-                        Status.FALSE,
-                        "NotAccepted",
-                        "the Community was not accepted and has no effect")
-                : community.selection().splitBy().isEmpty()
-                        ? community(community, intent, poll)
-                        : split(name, intent, poll);
-    }
-
-    /** Returns the Communities into which a label splits a Community. */
-    private static Collection<CommunityIntent> parts(String name, Intent intent) {
-        return PersistentSortedMap.withPrefix(
-                        PersistentSortedMap.copyOf(intent.communities()), name + "=")
-                .values();
-    }
-
-    /** Returns the health of the worst part of a split Community, with the tunnels of all parts. */
-    private StatusCondition split(String name, Intent intent, FabricHealth poll) {
-        var worst =
-                new StatusCondition(
-                        Status.FALSE,
-                        "NoTunnels",
-                        "no tunnels are needed: no two selected edges have the same value of the label");
-        var severity = List.of(Status.TRUE, Status.UNKNOWN, Status.FALSE);
-        int planned = 0;
-        int healthy = 0;
-        for (var part : parts(name, intent)) {
-            var condition = community(part, intent, poll);
-            var tunnels = condition.tunnels();
-            if (tunnels != null && tunnels.planned() > 0) {
-                if (planned == 0
-                        || severity.indexOf(condition.status())
-                                > severity.indexOf(worst.status())) {
-                    worst = condition;
-                }
-                planned += tunnels.planned();
-                healthy += tunnels.healthy();
-            }
-        }
-        return new StatusCondition(
-                worst.status(), worst.reason(), worst.message(), new TunnelCount(planned, healthy));
-    }
-
-    /** Returns a warning whose text, and so its Event, changes with the members, or null. */
-    private @Nullable StatusCondition unprotectedLabels(String name) {
-        var intent = desired.intent();
-        var community = intent == null ? null : intent.communities().get(name);
-        if (intent == null || community == null || community.selection().warning().isEmpty()) {
-            return null;
-        }
-        var members =
-                Stream.concat(Stream.of(community), parts(name, intent).stream())
-                        .map(CommunityIntent::members)
-                        .toList();
-        return new StatusCondition(
-                Status.FALSE,
-                "NodesCanSetLabels",
-                "%s. It now has %d members (checksum %s); 'selvedge history' shows who joined"
-                        .formatted(
-                                community.selection().warning(),
-                                members.stream().mapToInt(Set::size).sum(),
-                                Digests.shortHex(members.toString())));
-    }
-
-    private StatusCondition community(CommunityIntent desired, Intent intent, FabricHealth poll) {
-        var members = new TreeSet<String>();
-        desired.members().forEach(each -> members.add(each.substring(each.indexOf('.') + 1)));
-        var connectors = intent.fabric().connectors().keySet();
-        var endpoints = new TreeSet<String>();
-        members.forEach(each -> endpoints.add(connectors.contains(each) ? CONNECTORS : each));
-        if (endpoints.size() < 2 && intent.clusterSet().communities().containsKey(desired.name())) {
-            return new StatusCondition(
-                    Status.TRUE,
-                    "Shared",
-                    "no tunnels are needed within this cluster; the Cluster objects show the tunnels to other clusters",
-                    new TunnelCount(0, 0));
-        }
-        if (endpoints.size() < 2) {
-            return new StatusCondition(
-                    Status.FALSE,
-                    "NoTunnels",
-                    "no tunnels are needed: the Community has fewer than two members",
-                    new TunnelCount(0, 0));
-        }
-
-        var unreachable = new TreeSet<ExpectedReachablePair>();
-        Stream.concat(members.stream(), connectors.stream())
-                .forEach(node -> {
-                    var report = reports.get(node);
-                    var endpoint = connectors.contains(node) ? CONNECTORS : node;
-                    for (var peer :
-                            report != null && endpoints.contains(endpoint)
-                                    ? report.unresponsive()
-                                    : List.<String>of()) {
-                        var other = connectors.contains(peer) ? CONNECTORS : peer;
-                        if (endpoints.contains(other) && !other.equals(endpoint)) {
-                            unreachable.add(ExpectedReachablePair.of(endpoint, other));
-                        }
-                    }
-                });
-        unreachable.addAll(unreachableViaConnector(endpoints, intent));
-        var reporting = new TreeSet<String>();
-        for (var endpoint : endpoints) {
-            var report = reports.get(endpoint);
-            if (endpoint.equals(CONNECTORS) || (report != null && report.isConclusive())) {
-                reporting.add(endpoint);
-            }
-        }
-        long reportedDown =
-                unreachable.stream()
-                        .filter(pair ->
-                                reporting.contains(pair.low()) && reporting.contains(pair.high()))
-                        .count();
-        var tunnels =
-                new TunnelCount(
-                        pairs(endpoints.size()),
-                        pairs(reporting.size()) - Math.toIntExact(reportedDown));
-
-        var missingMembers = new TreeSet<>(members);
-        missingMembers.removeAll(reports.keySet());
-        if (!missingMembers.isEmpty()) {
-            return notJoined(missingMembers, tunnels);
-        }
-        if (!unreachable.isEmpty()) {
-            var affected = new TreeSet<String>();
-            unreachable.forEach(pair -> affected.addAll(List.of(pair.low(), pair.high())));
-            // Connectors also relay traffic between members. A node whose only problem is the fault
-            // of a component is not the cause, unless its own tunnels fail.
-            Predicate<NodeCheckResult> involved =
-                    node ->
-                            (affected.contains(node.node()) || connectors.contains(node.node()))
-                                    && !(node.reason() == LocalNodeHealth.Reason.FAULT
-                                            && node.unresponsive().isEmpty());
-            return new StatusCondition(
-                    Status.FALSE,
-                    "TunnelsDegraded",
-                    describe(
-                            culprits(poll, involved),
-                            "no connectivity between " + abbreviate(unreachable)),
-                    tunnels);
-        }
-        var known = new TreeSet<>(poll.communities().getOrDefault(desired.name(), List.of()));
-        if (!known.equals(members)) {
-            return new StatusCondition(
-                    Status.UNKNOWN,
-                    "NotPropagated",
-                    "the Community has not been propagated to the nodes yet",
-                    new TunnelCount(tunnels.planned(), 0));
-        }
-        var inconclusive = new TreeSet<>(endpoints);
-        inconclusive.removeAll(reporting);
-        if (!inconclusive.isEmpty()
-                && inconclusive.stream()
-                        .map(reports::get)
-                        .allMatch(report -> report != null && report.isOffline())) {
-            boolean confirmed = inconclusive.stream().allMatch(this::isSwitchedOff);
-            return new StatusCondition(
-                    confirmed ? Status.TRUE : Status.FALSE,
-                    confirmed ? "NodesOffline" : DISCONNECTED,
-                    "all reachable nodes are healthy; offline: " + abbreviate(inconclusive),
-                    tunnels);
-        }
-        return inconclusive.isEmpty() ? allHealthy(tunnels) : inconclusive(inconclusive, tunnels);
-    }
-
-    /** Returns whether more than the lost tunnels indicates that an edge is offline. */
-    private boolean isSwitchedOff(String edge) {
-        var report = reports.get(edge);
-        return unreachableKubelets.contains(edge) || (report != null && report.isIdleSpare());
-    }
-
-    private static int pairs(int endpoints) {
-        return endpoints * (endpoints - 1) / 2;
-    }
-
-    private static StatusCondition allHealthy(@Nullable TunnelCount tunnels) {
-        return new StatusCondition(
-                Status.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
-    }
-
-    private static StatusCondition notJoined(
-            Collection<String> nodes, @Nullable TunnelCount tunnels) {
-        return new StatusCondition(
-                Status.FALSE,
-                "NotJoined",
-                "no host has joined as %s; run 'selvedge doctor' to see the next step"
-                        .formatted(abbreviate(nodes)),
-                tunnels);
-    }
-
-    private static StatusCondition inconclusive(
-            Collection<String> nodes, @Nullable TunnelCount tunnels) {
-        return new StatusCondition(
-                Status.UNKNOWN,
-                "NodeUnresponsive",
-                ("no current health report from %s: the node is offline, overloaded"
-                                + " or disconnected, or has not received the latest change yet")
-                        .formatted(abbreviate(nodes)),
-                tunnels);
-    }
-
-    private static String abbreviate(Collection<?> names) {
-        return Texts.abbreviate(names, MAX_LISTED_NAMES);
-    }
-
-    /**
-     * Returns the pairs of cloud node and edge that cannot communicate because one of the two
-     * cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then
-     * have no tunnels to edges, and their traffic passes through the connector.
-     */
-    private List<ExpectedReachablePair> unreachableViaConnector(
-            Set<String> endpoints, Intent intent) {
-        var cloud = intent.fabric().cloud();
-        if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
-            return List.of();
-        }
-        Predicate<String> lostConnector =
-                endpoint ->
-                        Stream.ofNullable(reports.get(endpoint))
-                                .anyMatch(report ->
-                                        !Collections.disjoint(
-                                                report.unresponsive(),
-                                                intent.fabric().connectors().keySet()));
-        var members =
-                endpoints.stream()
-                        .flatMap(endpoint -> Stream.ofNullable(intent.nodes().get(endpoint)))
-                        .toList();
-        return members.stream()
-                .filter(node -> !node.roles().contains(Role.EDGE))
-                .flatMap(node ->
-                        members.stream()
-                                .filter(edge ->
-                                        edge.roles().contains(Role.EDGE)
-                                                && (lostConnector.test(node.name())
-                                                        || lostConnector.test(edge.name())))
-                                .map(edge -> ExpectedReachablePair.of(node.name(), edge.name())))
-                .toList();
-    }
+    Predicate<String> lostConnector =
+        endpoint ->
+            Stream.ofNullable(reports.get(endpoint))
+                .anyMatch(report ->
+                    !Collections.disjoint(
+                        report.unresponsive(), intent.fabric().connectors().keySet()));
+    var members =
+        endpoints.stream()
+            .flatMap(endpoint -> Stream.ofNullable(intent.nodes().get(endpoint)))
+            .toList();
+    return members.stream()
+        .filter(node -> !node.roles().contains(Role.EDGE))
+        .flatMap(node ->
+            members.stream()
+                .filter(edge ->
+                    edge.roles().contains(Role.EDGE)
+                        && (lostConnector.test(node.name()) || lostConnector.test(edge.name())))
+                .map(edge -> ExpectedReachablePair.of(node.name(), edge.name())))
+        .toList();
+  }
 }

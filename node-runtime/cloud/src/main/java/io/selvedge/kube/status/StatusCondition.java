@@ -13,33 +13,33 @@ import org.jspecify.annotations.Nullable;
  * @param tunnels the tunnel counts; null for objects that have none
  */
 record StatusCondition(
-        Status status, String reason, String message, @Nullable TunnelCount tunnels) {
-    StatusCondition(Status status, String reason, String message) {
-        this(status, reason, message, null);
+    Status status, String reason, String message, @Nullable TunnelCount tunnels) {
+  StatusCondition(Status status, String reason, String message) {
+    this(status, reason, message, null);
+  }
+
+  /** The status of a condition, spelled as in the Kubernetes API. */
+  enum Status {
+    TRUE("True"),
+    FALSE("False"),
+    UNKNOWN("Unknown");
+
+    private final String text;
+
+    Status(String text) {
+      this.text = text;
     }
 
-    /** The status of a condition, spelled as in the Kubernetes API. */
-    enum Status {
-        TRUE("True"),
-        FALSE("False"),
-        UNKNOWN("Unknown");
-
-        private final String text;
-
-        Status(String text) {
-            this.text = text;
-        }
-
-        @Override
-        public String toString() {
-            return text;
-        }
-
-        static Status of(String text) {
-            return text.equals("True") ? TRUE : text.equals("False") ? FALSE : UNKNOWN;
-        }
+    @Override
+    public String toString() {
+      return text;
     }
 
-    /** The number of tunnels that should exist, and the number that are currently healthy. */
-    record TunnelCount(int planned, int healthy) {}
+    static Status of(String text) {
+      return text.equals("True") ? TRUE : text.equals("False") ? FALSE : UNKNOWN;
+    }
+  }
+
+  /** The number of tunnels that should exist, and the number that are currently healthy. */
+  record TunnelCount(int planned, int healthy) {}
 }

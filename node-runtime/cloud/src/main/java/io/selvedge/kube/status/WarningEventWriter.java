@@ -19,79 +19,78 @@ import org.jspecify.annotations.Nullable;
  * on its own thread, so that a backlog of Events does not delay status conditions.
  */
 final class WarningEventWriter implements ControlLoop.Task {
-    private static final Duration BATCH_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration BATCH_INTERVAL = Duration.ofSeconds(2);
 
-    private final KubeApiConnectionConfig access;
-    private final Map<String, ObservedKubeObject> objects;
-    private final Supplier<@Nullable IntentWithErrors> intent;
-    private final LoopClock clock;
-    private final WarningEventSchedule schedule = new WarningEventSchedule();
+  private final KubeApiConnectionConfig access;
+  private final Map<String, ObservedKubeObject> objects;
+  private final Supplier<@Nullable IntentWithErrors> intent;
+  private final LoopClock clock;
+  private final WarningEventSchedule schedule = new WarningEventSchedule();
 
-    private volatile @Nullable String lastError;
+  private volatile @Nullable String lastError;
 
-    /**
-     * Creates the writer.
-     *
-     * @param objects a thread-safe, live map of the objects that have no status, by location
-     * @param intent supplies the current intent, or null while this node must not write
-     */
-    WarningEventWriter(
-            KubeApiConnectionConfig access,
-            Map<String, ObservedKubeObject> objects,
-            Supplier<@Nullable IntentWithErrors> intent,
-            LoopClock clock) {
-        this.access = access;
-        this.objects = objects;
-        this.intent = intent;
-        this.clock = clock;
+  /**
+   * Creates the writer.
+   *
+   * @param objects a thread-safe, live map of the objects that have no status, by location
+   * @param intent supplies the current intent, or null while this node must not write
+   */
+  WarningEventWriter(
+      KubeApiConnectionConfig access,
+      Map<String, ObservedKubeObject> objects,
+      Supplier<@Nullable IntentWithErrors> intent,
+      LoopClock clock) {
+    this.access = access;
+    this.objects = objects;
+    this.intent = intent;
+    this.clock = clock;
+  }
+
+  Optional<String> lastError() {
+    return Optional.ofNullable(lastError);
+  }
+
+  ControlLoop loop() {
+    // The pauses are long, because Events also fail briefly while a namespace is being deleted.
+    return ControlLoop.periodic(
+        this, clock, Backoff.between(Duration.ofSeconds(8), Duration.ofMinutes(1)));
+  }
+
+  @Override
+  public boolean isLeader() {
+    return intent.get() != null;
+  }
+
+  @Override
+  public Duration reconcile(boolean notified) throws IOException {
+    var current = intent.get();
+    if (current == null) {
+      return BATCH_INTERVAL;
     }
-
-    Optional<String> lastError() {
-        return Optional.ofNullable(lastError);
-    }
-
-    ControlLoop loop() {
-        // The pauses are long, because Events also fail briefly while a namespace is being deleted.
-        return ControlLoop.periodic(
-                this, clock, Backoff.between(Duration.ofSeconds(8), Duration.ofMinutes(1)));
-    }
-
-    @Override
-    public boolean isLeader() {
-        return intent.get() != null;
-    }
-
-    @Override
-    public Duration reconcile(boolean notified) throws IOException {
-        var current = intent.get();
-        if (current == null) {
-            return BATCH_INTERVAL;
+    var conditions = new AcceptedConditions(current).ofObjectsWithoutStatus();
+    try (var api = new ObjectApplier(access)) {
+      for (var event : schedule.nextBatch(objects, conditions, clock.instant())) {
+        var now = clock.instant();
+        try {
+          ConditionWriter.recordEvent(api, event.object(), event.condition());
+        } catch (RuntimeException failed) {
+          schedule.onFailed(event, now);
+          throw failed;
         }
-        var conditions = new AcceptedConditions(current).ofObjectsWithoutStatus();
-        try (var api = new ObjectApplier(access)) {
-            for (var event : schedule.nextBatch(objects, conditions, clock.instant())) {
-                var now = clock.instant();
-                try {
-                    ConditionWriter.recordEvent(api, event.object(), event.condition());
-                } catch (RuntimeException failed) {
-                    schedule.onFailed(event, now);
-                    throw failed;
-                }
-                schedule.onRecorded(event, now);
-            }
-        }
-        return BATCH_INTERVAL;
+        schedule.onRecorded(event, now);
+      }
     }
+    return BATCH_INTERVAL;
+  }
 
-    @Override
-    public void reportFailure(@Nullable Throwable failure) {
-        lastError =
-                failure == null
-                        ? null
-                        : "failed to record Events on the API server of %s: %s"
-                                .formatted(
-                                        access,
-                                        KubeApiConnectionConfig.describe(
-                                                failure, KubeApiConnectionConfig.RBAC_FIX));
-    }
+  @Override
+  public void reportFailure(@Nullable Throwable failure) {
+    lastError =
+        failure == null
+            ? null
+            : "failed to record Events on the API server of %s: %s"
+                .formatted(
+                    access,
+                    KubeApiConnectionConfig.describe(failure, KubeApiConnectionConfig.RBAC_FIX));
+  }
 }

@@ -36,149 +36,143 @@ import org.slf4j.LoggerFactory;
  * at a time, because unauthenticated clients can trigger them. Thread-safe.
  */
 public final class TokenReviews
-        implements BoundServiceAccountToken.TokenReviewer,
-                BoundServiceAccountToken.NodeLookup,
-                AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
+    implements BoundServiceAccountToken.TokenReviewer,
+        BoundServiceAccountToken.NodeLookup,
+        AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
 
-    /** The maximum time that a request waits for earlier requests to finish. */
-    private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(30);
+  /** The maximum time that a request waits for earlier requests to finish. */
+  private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final ServiceAccountJoinSettings settings;
-    private final String audience;
-    private final Semaphore permit = new Semaphore(1, true);
-    private volatile @Nullable KubeApiClient client;
+  private final ServiceAccountJoinSettings settings;
+  private final String audience;
+  private final Semaphore permit = new Semaphore(1, true);
+  private volatile @Nullable KubeApiClient client;
 
-    public TokenReviews(ServiceAccountJoinSettings settings, String fabric) {
-        this.settings = settings;
-        this.audience = ServiceAccountJoinSettings.audience(fabric);
+  public TokenReviews(ServiceAccountJoinSettings settings, String fabric) {
+    this.settings = settings;
+    this.audience = ServiceAccountJoinSettings.audience(fabric);
+  }
+
+  @Override
+  public BoundServiceAccountToken of(String token) throws IOException {
+    var review =
+        new TokenReviewBuilder()
+            .withNewSpec()
+            .withToken(token)
+            .withAudiences(audience)
+            .endSpec()
+            .build();
+    var status = callExclusively(api -> api.tokenReviews().create(review)).getStatus();
+    // Check the returned audience too, because an authenticator that does not support audiences
+    // accepts the token regardless and returns no audience.
+    if (!Objects.equals(status.getAuthenticated(), true)
+        || !status.getAudiences().contains(audience)) {
+      throw new JoinRejectedException(
+          ("Kubernetes rejected the token (%s): use an unexpired token of"
+                  + " this cluster with the audience %s")
+              .formatted(
+                  Objects.requireNonNullElse(status.getError(), "no reason given"), audience));
     }
-
-    @Override
-    public BoundServiceAccountToken of(String token) throws IOException {
-        var review =
-                new TokenReviewBuilder()
-                        .withNewSpec()
-                        .withToken(token)
-                        .withAudiences(audience)
-                        .endSpec()
-                        .build();
-        var status = callExclusively(api -> api.tokenReviews().create(review)).getStatus();
-        // Check the returned audience too, because an authenticator that does not support audiences
-        // accepts the token regardless and returns no audience.
-        if (!Objects.equals(status.getAuthenticated(), true)
-                || !status.getAudiences().contains(audience)) {
-            throw new JoinRejectedException(
-                    ("Kubernetes rejected the token (%s): use an unexpired token of"
-                                    + " this cluster with the audience %s")
-                            .formatted(
-                                    Objects.requireNonNullElse(
-                                            status.getError(), "no reason given"),
-                                    audience));
-        }
-        var user = status.getUser().getUsername();
-        if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
-            throw new JoinRejectedException(
-                    "the token belongs to %s: use a token of the service account %s"
-                            .formatted(user, settings.serviceAccount()));
-        }
-        return new BoundServiceAccountToken(
-                extra(status, "credential-id"),
-                issuedAt(token),
-                extra(status, "node-name"),
-                extra(status, "node-uid"));
+    var user = status.getUser().getUsername();
+    if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
+      throw new JoinRejectedException(
+          "the token belongs to %s: use a token of the service account %s"
+              .formatted(user, settings.serviceAccount()));
     }
+    return new BoundServiceAccountToken(
+        extra(status, "credential-id"),
+        issuedAt(token),
+        extra(status, "node-name"),
+        extra(status, "node-uid"));
+  }
 
-    @Override
-    public @Nullable String uidOf(String node) throws IOException {
-        var found =
-                callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get()))
-                        .orElse(null);
-        if (found != null
-                && !isManagedConnector(found.getMetadata().getLabels())
-                && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
-                        .noneMatch(found.getMetadata().getLabels()::containsKey)) {
-            throw new JoinRejectedException(
-                    ("%s cannot join with a token because it is neither an edge nor"
-                                    + " a cloud agent: label it %s or %s, or run 'selvedge invite"
-                                    + " %1$s'")
-                            .formatted(
-                                    node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
-        }
-        return found == null ? null : found.getMetadata().getUid();
+  @Override
+  public @Nullable String uidOf(String node) throws IOException {
+    var found =
+        callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get())).orElse(null);
+    if (found != null
+        && !isManagedConnector(found.getMetadata().getLabels())
+        && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
+            .noneMatch(found.getMetadata().getLabels()::containsKey)) {
+      throw new JoinRejectedException(
+          ("%s cannot join with a token because it is neither an edge nor"
+                  + " a cloud agent: label it %s or %s, or run 'selvedge invite"
+                  + " %1$s'")
+              .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
     }
+    return found == null ? null : found.getMetadata().getUid();
+  }
 
-    /** Returns whether the labels belong to a connector that the operator runs as a pod. */
-    private boolean isManagedConnector(Map<String, String> labels) {
-        return settings.privateAddress() != null
-                && NodeManifestParser.AS_AGENT.equals(labels.get(IntentAssembler.CONNECTOR_LABEL));
-    }
+  /** Returns whether the labels belong to a connector that the operator runs as a pod. */
+  private boolean isManagedConnector(Map<String, String> labels) {
+    return settings.privateAddress() != null
+        && NodeManifestParser.AS_AGENT.equals(labels.get(IntentAssembler.CONNECTOR_LABEL));
+  }
 
-    /**
-     * Reads the issue time from a token that has already been authenticated. The TokenReview
-     * response does not include it.
-     */
-    private static Instant issuedAt(String token) throws IOException {
-        var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
-        return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
-    }
+  /**
+   * Reads the issue time from a token that has already been authenticated. The TokenReview response
+   * does not include it.
+   */
+  private static Instant issuedAt(String token) throws IOException {
+    var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
+    return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
+  }
 
-    private static String extra(TokenReviewStatus status, String name)
-            throws JoinRejectedException {
-        var values = status.getUser().getExtra().getOrDefault(EXTRA_PREFIX + name, List.of());
-        if (values.size() != 1) {
-            throw new JoinRejectedException(
-                    ("the token has no %s: use a token that is bound to the Node or"
-                                    + " to a pod on it (requires Kubernetes 1.30 or later)")
-                            .formatted(name));
-        }
-        return values.getFirst();
+  private static String extra(TokenReviewStatus status, String name) throws JoinRejectedException {
+    var values = status.getUser().getExtra().getOrDefault(EXTRA_PREFIX + name, List.of());
+    if (values.size() != 1) {
+      throw new JoinRejectedException(
+          ("the token has no %s: use a token that is bound to the Node or"
+                  + " to a pod on it (requires Kubernetes 1.30 or later)")
+              .formatted(name));
     }
+    return values.getFirst();
+  }
 
-    private <T> T callExclusively(Function<KubernetesClient, T> request) throws IOException {
-        try {
-            if (!permit.tryAcquire(QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException(
-                        "timed out waiting for Kubernetes to review the token: retry later");
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the cloud node is shutting down: retry later", interrupted);
-        }
-        try {
-            return request.apply(client());
-        } catch (KubernetesClientException failed) {
-            close(); // Reconnect on the next request, because the client's own token or the CA may
-            // have been rotated.
-            LOG.warn("failed to review a token: {}", KubeApiConnectionConfig.describe(failed));
-            throw new IOException(
-                    "failed to verify the token with Kubernetes (see the cloud"
-                            + " node's log): retry, or join with an invitation from 'selvedge"
-                            + " invite'",
-                    failed);
-        } finally {
-            permit.release();
-        }
+  private <T> T callExclusively(Function<KubernetesClient, T> request) throws IOException {
+    try {
+      if (!permit.tryAcquire(QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new IOException("timed out waiting for Kubernetes to review the token: retry later");
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the cloud node is shutting down: retry later", interrupted);
     }
+    try {
+      return request.apply(client());
+    } catch (KubernetesClientException failed) {
+      close(); // Reconnect on the next request, because the client's own token or the CA may
+      // have been rotated.
+      LOG.warn("failed to review a token: {}", KubeApiConnectionConfig.describe(failed));
+      throw new IOException(
+          "failed to verify the token with Kubernetes (see the cloud"
+              + " node's log): retry, or join with an invitation from 'selvedge"
+              + " invite'",
+          failed);
+    } finally {
+      permit.release();
+    }
+  }
 
-    private KubernetesClient client() throws IOException {
-        var open = client;
-        if (open == null) {
-            open = new KubeApiClient(settings.access());
-            client = open;
-        }
-        return open.fabric8();
+  private KubernetesClient client() throws IOException {
+    var open = client;
+    if (open == null) {
+      open = new KubeApiClient(settings.access());
+      client = open;
     }
+    return open.fabric8();
+  }
 
-    /** Closes the client. The next review opens a new connection. */
-    @Override
-    public void close() {
-        var open = client;
-        client = null;
-        if (open != null) {
-            open.close();
-        }
+  /** Closes the client. The next review opens a new connection. */
+  @Override
+  public void close() {
+    var open = client;
+    client = null;
+    if (open != null) {
+      open.close();
     }
+  }
 }

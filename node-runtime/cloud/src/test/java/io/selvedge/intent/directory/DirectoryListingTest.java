@@ -14,29 +14,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryListingTest {
-    private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+  private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    /**
-     * Otherwise the file would be reread every second until the clock reaches its modification
-     * time.
-     */
-    @Test
-    void treatsFileWithFarFutureTimestampAsUnchanged() throws IOException {
-        assertThat(isRecentlyChanged(NOW)).isTrue();
-        assertThat(isRecentlyChanged(NOW.plusSeconds(2)))
-                .as("a file server's clock may be slightly ahead")
-                .isTrue();
-        assertThat(isRecentlyChanged(NOW.minus(Duration.ofHours(1)))).isFalse();
-        assertThat(isRecentlyChanged(NOW.plus(Duration.ofDays(365)))).isFalse();
-    }
+  /**
+   * Otherwise the file would be reread every second until the clock reaches its modification time.
+   */
+  @Test
+  void treatsFileWithFarFutureTimestampAsUnchanged() throws IOException {
+    assertThat(isRecentlyChanged(NOW)).isTrue();
+    assertThat(isRecentlyChanged(NOW.plusSeconds(2)))
+        .as("a file server's clock may be slightly ahead")
+        .isTrue();
+    assertThat(isRecentlyChanged(NOW.minus(Duration.ofHours(1)))).isFalse();
+    assertThat(isRecentlyChanged(NOW.plus(Duration.ofDays(365)))).isFalse();
+  }
 
-    private boolean isRecentlyChanged(Instant written) throws IOException {
-        var file = directory.resolve("all.yaml");
-        Files.writeString(file, "kind: Fabric");
-        Files.setLastModifiedTime(file, FileTime.from(written));
-        Files.setLastModifiedTime(directory, FileTime.from(Instant.EPOCH));
-        return DirectoryListing.of(directory, _ -> true).changedWithin(Duration.ofSeconds(1), NOW);
-    }
+  private boolean isRecentlyChanged(Instant written) throws IOException {
+    var file = directory.resolve("all.yaml");
+    Files.writeString(file, "kind: Fabric");
+    Files.setLastModifiedTime(file, FileTime.from(written));
+    Files.setLastModifiedTime(directory, FileTime.from(Instant.EPOCH));
+    return DirectoryListing.of(directory, _ -> true).changedWithin(Duration.ofSeconds(1), NOW);
+  }
 }

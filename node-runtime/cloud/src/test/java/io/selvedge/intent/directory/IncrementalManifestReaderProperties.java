@@ -19,72 +19,72 @@ import net.jqwik.api.Property;
 
 /** Checks that processing only the changed files of a directory equals processing all files. */
 class IncrementalManifestReaderProperties {
-    @Property(tries = 8)
-    void incrementalResultEqualsTheCompleteAssembly(@ForAll long seed) throws IOException {
-        var path = Files.createTempDirectory("manifests");
-        try {
-            compare(path, new Random(seed));
-        } finally {
-            try (var files = Files.list(path)) {
-                for (var file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(path);
+  @Property(tries = 8)
+  void incrementalResultEqualsTheCompleteAssembly(@ForAll long seed) throws IOException {
+    var path = Files.createTempDirectory("manifests");
+    try {
+      compare(path, new Random(seed));
+    } finally {
+      try (var files = Files.list(path)) {
+        for (var file : files.toList()) {
+          Files.delete(file);
         }
+      }
+      Files.delete(path);
     }
+  }
 
-    private static void compare(Path path, Random random) throws IOException {
-        Files.writeString(path.resolve("fabric.yaml"), SampleManifests.fabricOf(0));
-        Files.writeString(
-                path.resolve("pod.yaml"),
-                "{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { nodeName: n1 } }");
-        var directory = new ManifestDirectoryReader(path);
-        var reader = new IncrementalManifestReader(directory);
-        var cache = new IntentAssembler.Cache();
-        var last = LastGoodObjects.EMPTY;
-        for (int step = 0; step < 80; step++) {
-            int number = random.nextInt(3);
-            var file = path.resolve(number + ".yaml");
-            switch (random.nextInt(20)) {
-                case 0, 1 -> Files.deleteIfExists(file);
-                case 2 -> Files.writeString(file, "kind: [");
-                default -> Files.writeString(file, text(number, random));
-            }
-            var all = (IntentSourceReadResult.Snapshot) directory.declared();
+  private static void compare(Path path, Random random) throws IOException {
+    Files.writeString(path.resolve("fabric.yaml"), SampleManifests.fabricOf(0));
+    Files.writeString(
+        path.resolve("pod.yaml"),
+        "{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { nodeName: n1 } }");
+    var directory = new ManifestDirectoryReader(path);
+    var reader = new IncrementalManifestReader(directory);
+    var cache = new IntentAssembler.Cache();
+    var last = LastGoodObjects.EMPTY;
+    for (int step = 0; step < 80; step++) {
+      int number = random.nextInt(3);
+      var file = path.resolve(number + ".yaml");
+      switch (random.nextInt(20)) {
+        case 0, 1 -> Files.deleteIfExists(file);
+        case 2 -> Files.writeString(file, "kind: [");
+        default -> Files.writeString(file, text(number, random));
+      }
+      var all = (IntentSourceReadResult.Snapshot) directory.declared();
 
-            var read = (IntentSourceReadResult.Snapshot) reader.declared();
-            var result = IntentAssembler.assemble("intent", read, last, cache);
+      var read = (IntentSourceReadResult.Snapshot) reader.declared();
+      var result = IntentAssembler.assemble("intent", read, last, cache);
 
-            assertThat(read.declarations()).containsExactlyInAnyOrderElementsOf(all.declarations());
-            assertThat(result).isEqualTo(IntentAssembler.assemble("intent", all, last));
-            last = ((IntentResult.Loaded) result).good();
-        }
+      assertThat(read.declarations()).containsExactlyInAnyOrderElementsOf(all.declarations());
+      assertThat(result).isEqualTo(IntentAssembler.assemble("intent", all, last));
+      last = ((IntentResult.Loaded) result).good();
     }
+  }
 
-    /** Returns objects on varying lines. A node is sometimes also declared in another file. */
-    private static String text(int file, Random random) {
-        var documents = new ArrayList<String>();
-        for (int node = 1; node <= 6; node++) {
-            if (node % 3 == file ? random.nextInt(4) > 0 : random.nextInt(60) == 0) {
-                documents.add(
-                        """
-                        apiVersion: v1
-                        kind: Node
-                        metadata: { name: n%d, labels: { node-role.kubernetes.io/edge: "" } }
-                        spec: { podCIDRs: [10.244.%d.0/24] }
-                        """
-                                .formatted(node, random.nextInt(30) == 0 ? 1 : node));
-            }
-        }
+  /** Returns objects on varying lines. A node is sometimes also declared in another file. */
+  private static String text(int file, Random random) {
+    var documents = new ArrayList<String>();
+    for (int node = 1; node <= 6; node++) {
+      if (node % 3 == file ? random.nextInt(4) > 0 : random.nextInt(60) == 0) {
         documents.add(
-                """
-                apiVersion: fabedge.io/v1alpha1
-                kind: Community
-                metadata: { name: c%d }
-                spec: { members: [beijing.n%d] }
-                """
-                        .formatted(file, 1 + random.nextInt(6)));
-        return String.join("---\n", documents);
+            """
+            apiVersion: v1
+            kind: Node
+            metadata: { name: n%d, labels: { node-role.kubernetes.io/edge: "" } }
+            spec: { podCIDRs: [10.244.%d.0/24] }
+            """
+                .formatted(node, random.nextInt(30) == 0 ? 1 : node));
+      }
     }
+    documents.add(
+        """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: c%d }
+        spec: { members: [beijing.n%d] }
+        """
+            .formatted(file, 1 + random.nextInt(6)));
+    return String.join("---\n", documents);
+  }
 }

@@ -19,90 +19,88 @@ import net.jqwik.api.Property;
  * events it misses.
  */
 class ObjectCacheProperties {
-    private static final int STEPS = 200;
-    private static final int NAMES = 12;
-    private static final IntentSourceReadResult.Snapshot NOTHING =
-            new IntentSourceReadResult.Snapshot(List.of(), List.of());
+  private static final int STEPS = 200;
+  private static final int NAMES = 12;
+  private static final IntentSourceReadResult.Snapshot NOTHING =
+      new IntentSourceReadResult.Snapshot(List.of(), List.of());
 
-    /** A simulated API server, and a cache that receives its watch events only while connected. */
-    private static final class WatchScenario {
-        private final Random random;
-        private final TreeMap<String, Long> server = new TreeMap<>();
-        private final ObjectCache cache =
-                new ObjectCache(Map.of(), 0, new BulkDeletionLimit(0, Duration.ofSeconds(1)));
-        private Instant now = Instant.EPOCH;
-        private long version = 1;
-        private boolean connected;
+  /** A simulated API server, and a cache that receives its watch events only while connected. */
+  private static final class WatchScenario {
+    private final Random random;
+    private final TreeMap<String, Long> server = new TreeMap<>();
+    private final ObjectCache cache =
+        new ObjectCache(Map.of(), 0, new BulkDeletionLimit(0, Duration.ofSeconds(1)));
+    private Instant now = Instant.EPOCH;
+    private long version = 1;
+    private boolean connected;
 
-        WatchScenario(long seed) {
-            random = new Random(seed);
-            // Keep one object permanently, because the cache treats an empty list as an error.
-            server.put("always", version);
-            list();
-        }
-
-        void step() {
-            now = now.plusSeconds(5);
-            cache.settle(now);
-            version++;
-            var name = "node" + random.nextInt(NAMES);
-            switch (random.nextInt(6)) {
-                case 0 -> connected = false;
-                case 1 -> list();
-                case 2, 3 -> remove(name);
-                default -> {
-                    server.put(name, version);
-                    deliver(new WatchUpdate.Changed(object(name)));
-                }
-            }
-        }
-
-        /**
-         * Deletes an object. At most one deletion is missed while disconnected, so that no
-         * confirmation is required.
-         */
-        private void remove(String name) {
-            long missed =
-                    cache.objects().keySet().stream()
-                            .filter(each -> !server.containsKey(each))
-                            .count();
-            if ((connected || missed == 0) && server.remove(name) != null) {
-                deliver(new WatchUpdate.Deleted(name, version));
-            }
-        }
-
-        private void deliver(WatchUpdate update) {
-            if (connected) {
-                cache.apply(update, false, now);
-            }
-        }
-
-        void list() {
-            now = now.plusSeconds(5);
-            var objects = server.keySet().stream().map(this::object).toList();
-            cache.apply(new WatchUpdate.FullList(version, objects), false, now);
-            connected = true;
-        }
-
-        private CachedObject object(String name) {
-            return new CachedObject(name, server.getOrDefault(name, 0L), NOTHING, "");
-        }
+    WatchScenario(long seed) {
+      random = new Random(seed);
+      // Keep one object permanently, because the cache treats an empty list as an error.
+      server.put("always", version);
+      list();
     }
 
-    @Property(tries = 300)
-    void cacheConvergesToServerState(@ForAll long seed) {
-        var scenario = new WatchScenario(seed);
-        for (int i = 0; i < STEPS; i++) {
-            scenario.step();
+    void step() {
+      now = now.plusSeconds(5);
+      cache.settle(now);
+      version++;
+      var name = "node" + random.nextInt(NAMES);
+      switch (random.nextInt(6)) {
+        case 0 -> connected = false;
+        case 1 -> list();
+        case 2, 3 -> remove(name);
+        default -> {
+          server.put(name, version);
+          deliver(new WatchUpdate.Changed(object(name)));
         }
-        scenario.list();
-
-        assertThat(scenario.cache.objects().keySet()).isEqualTo(scenario.server.keySet());
-        assertThat(scenario.cache.objects())
-                .allSatisfy((name, object) -> {
-                    assertThat(object.anomaly()).isNull();
-                    assertThat(object.version()).isEqualTo(scenario.server.get(name));
-                });
-        assertThat(scenario.cache.version()).isEqualTo(scenario.version);
+      }
     }
+
+    /**
+     * Deletes an object. At most one deletion is missed while disconnected, so that no confirmation
+     * is required.
+     */
+    private void remove(String name) {
+      long missed =
+          cache.objects().keySet().stream().filter(each -> !server.containsKey(each)).count();
+      if ((connected || missed == 0) && server.remove(name) != null) {
+        deliver(new WatchUpdate.Deleted(name, version));
+      }
+    }
+
+    private void deliver(WatchUpdate update) {
+      if (connected) {
+        cache.apply(update, false, now);
+      }
+    }
+
+    void list() {
+      now = now.plusSeconds(5);
+      var objects = server.keySet().stream().map(this::object).toList();
+      cache.apply(new WatchUpdate.FullList(version, objects), false, now);
+      connected = true;
+    }
+
+    private CachedObject object(String name) {
+      return new CachedObject(name, server.getOrDefault(name, 0L), NOTHING, "");
+    }
+  }
+
+  @Property(tries = 300)
+  void cacheConvergesToServerState(@ForAll long seed) {
+    var scenario = new WatchScenario(seed);
+    for (int i = 0; i < STEPS; i++) {
+      scenario.step();
+    }
+    scenario.list();
+
+    assertThat(scenario.cache.objects().keySet()).isEqualTo(scenario.server.keySet());
+    assertThat(scenario.cache.objects())
+        .allSatisfy((name, object) -> {
+          assertThat(object.anomaly()).isNull();
+          assertThat(object.version()).isEqualTo(scenario.server.get(name));
+        });
+    assertThat(scenario.cache.version()).isEqualTo(scenario.version);
+  }
 }

@@ -21,34 +21,33 @@ import org.junit.jupiter.api.io.TempDir;
  * example error matches the real message.
  */
 class ManifestsPageTest {
-    private static final Pattern BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
-    private static final Pattern ERROR = Pattern.compile("(?m)^! (nodes.yaml:.*)$");
+  private static final Pattern BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
+  private static final Pattern ERROR = Pattern.compile("(?m)^! (nodes.yaml:.*)$");
 
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    @Test
-    void examplesAndErrorMessageMatchImplementation() throws IOException {
-        var page = Files.readString(Path.of("../../docs/reference/manifests.md"));
-        var blocks = BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
-        for (int i = 0; i < blocks.size(); i++) {
-            Files.writeString(
-                    directory.resolve(i == 0 ? "nodes.yaml" : i + ".yaml"), blocks.get(i));
-        }
-
-        var intent = ManifestDirectoryReaderTest.loaded(read());
-        assertThat(intent.nodes().keySet()).containsExactly("cloud1", "edge1");
-        assertThat(intent.communities().values())
-                .flatExtracting(community -> community.members())
-                .containsExactly("beijing.cloud1", "beijing.edge1");
-
-        var wrong = blocks.getFirst().replace("10.244.1.0/24", "10.244.1.0/33");
-        Files.writeString(directory.resolve("nodes.yaml"), wrong);
-        assertThat(ERROR.matcher(page).results().map(error -> error.group(1)))
-                .containsExactly(read().errors().getFirst().toString());
+  @Test
+  void examplesAndErrorMessageMatchImplementation() throws IOException {
+    var page = Files.readString(Path.of("../../docs/reference/manifests.md"));
+    var blocks = BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
+    for (int i = 0; i < blocks.size(); i++) {
+      Files.writeString(directory.resolve(i == 0 ? "nodes.yaml" : i + ".yaml"), blocks.get(i));
     }
 
-    private IntentResult read() {
-        return new ManifestDirectoryReader(directory)
-                .read(_ -> List.of(IpAddress.parse("203.0.113.9")));
-    }
+    var intent = ManifestDirectoryReaderTest.loaded(read());
+    assertThat(intent.nodes().keySet()).containsExactly("cloud1", "edge1");
+    assertThat(intent.communities().values())
+        .flatExtracting(community -> community.members())
+        .containsExactly("beijing.cloud1", "beijing.edge1");
+
+    var wrong = blocks.getFirst().replace("10.244.1.0/24", "10.244.1.0/33");
+    Files.writeString(directory.resolve("nodes.yaml"), wrong);
+    assertThat(ERROR.matcher(page).results().map(error -> error.group(1)))
+        .containsExactly(read().errors().getFirst().toString());
+  }
+
+  private IntentResult read() {
+    return new ManifestDirectoryReader(directory)
+        .read(_ -> List.of(IpAddress.parse("203.0.113.9")));
+  }
 }

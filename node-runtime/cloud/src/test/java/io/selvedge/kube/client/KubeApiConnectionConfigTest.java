@@ -8,14 +8,14 @@ import java.security.cert.CertificateException;
 import org.junit.jupiter.api.Test;
 
 class KubeApiConnectionConfigTest {
-    @Test
-    void distinguishesAnotherServerNameFromAnotherCa() {
-        assertThat(describe("No subject alternative DNS name matching api.example found."))
-                .endsWith("tls-server-name is not supported");
-        assertThat(describe("PKIX path building failed")).contains("check the CA");
-    }
+  @Test
+  void distinguishesAnotherServerNameFromAnotherCa() {
+    assertThat(describe("No subject alternative DNS name matching api.example found."))
+        .endsWith("tls-server-name is not supported");
+    assertThat(describe("PKIX path building failed")).contains("check the CA");
+  }
 
-    private static String describe(String message) {
-        return KubeApiConnectionConfig.describe(new CertificateException(message));
-    }
+  private static String describe(String message) {
+    return KubeApiConnectionConfig.describe(new CertificateException(message));
+  }
 }

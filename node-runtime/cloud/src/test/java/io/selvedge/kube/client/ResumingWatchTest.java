@@ -12,18 +12,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class ResumingWatchTest {
-    /** A request never ends if its connection is broken. */
-    @Test
-    void endsWhenRequestOutlastsGracePeriod() {
-        var end = new CompletableFuture<WatcherException>();
-        var closed = new AtomicBoolean();
-        ResumingWatch.RequestSender opener = (_, _, _) -> () -> closed.set(true);
-        var moment = Duration.ofMillis(1);
+  /** A request never ends if its connection is broken. */
+  @Test
+  void endsWhenRequestOutlastsGracePeriod() {
+    var end = new CompletableFuture<WatcherException>();
+    var closed = new AtomicBoolean();
+    ResumingWatch.RequestSender opener = (_, _, _) -> () -> closed.set(true);
+    var moment = Duration.ofMillis(1);
 
-        try (var _ = new ResumingWatch(opener, 7, moment, moment, (_, _) -> {}, end::complete)) {
-            assertThat(end).succeedsWithin(Duration.ofSeconds(40));
-            assertThat(end.join()).hasCauseInstanceOf(TimeoutException.class);
-            assertThat(closed).isTrue();
-        }
+    try (var _ = new ResumingWatch(opener, 7, moment, moment, (_, _) -> {}, end::complete)) {
+      assertThat(end).succeedsWithin(Duration.ofSeconds(40));
+      assertThat(end.join()).hasCauseInstanceOf(TimeoutException.class);
+      assertThat(closed).isTrue();
     }
+  }
 }

@@ -29,120 +29,118 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class OperatorObjectCacheTest {
-    private static final Map<String, String> EDGE = Map.of(NodeManifestParser.EDGE, "");
+  private static final Map<String, String> EDGE = Map.of(NodeManifestParser.EDGE, "");
 
-    private final OperatorObjectCache objects = new OperatorObjectCache();
-    private final TreeMap<String, Intent.NodeIntent> nodes = new TreeMap<>();
-    private final List<Object> examined = new ArrayList<>();
+  private final OperatorObjectCache objects = new OperatorObjectCache();
+  private final TreeMap<String, Intent.NodeIntent> nodes = new TreeMap<>();
+  private final List<Object> examined = new ArrayList<>();
 
-    @Test
-    void examinesOnlyTheNodesWhosePlacementCanHaveAProblem() {
-        setEdgeWorkloads("Pods");
-        setNode("standard", EDGE, "v1.34.3");
-        setNode("kubeedge", EDGE, "v1.30.7-kubeedge-v1.20.0");
-        setNode("unlabeled", Map.of(), "v1.34.3");
+  @Test
+  void examinesOnlyTheNodesWhosePlacementCanHaveAProblem() {
+    setEdgeWorkloads("Pods");
+    setNode("standard", EDGE, "v1.34.3");
+    setNode("kubeedge", EDGE, "v1.30.7-kubeedge-v1.20.0");
+    setNode("unlabeled", Map.of(), "v1.34.3");
 
-        assertThat(problems()).containsOnlyKeys("unlabeled");
-        assertThat(examined).containsExactly("unlabeled");
+    assertThat(problems()).containsOnlyKeys("unlabeled");
+    assertThat(examined).containsExactly("unlabeled");
 
-        setEdgeWorkloads("DaemonSet");
-        assertThat(problems()).containsOnlyKeys("kubeedge", "unlabeled");
-    }
+    setEdgeWorkloads("DaemonSet");
+    assertThat(problems()).containsOnlyKeys("kubeedge", "unlabeled");
+  }
 
-    @Test
-    void forgetsTheProblemOfANodeThatIsLabeledOrDeleted() {
-        setEdgeWorkloads("Pods");
-        List.of("labeled", "deleted", "unlisted", "unchanged")
-                .forEach(name -> setNode(name, Map.of(), "v1.34.3"));
-        assertThat(problems()).hasSize(4);
+  @Test
+  void forgetsTheProblemOfANodeThatIsLabeledOrDeleted() {
+    setEdgeWorkloads("Pods");
+    List.of("labeled", "deleted", "unlisted", "unchanged")
+        .forEach(name -> setNode(name, Map.of(), "v1.34.3"));
+    assertThat(problems()).hasSize(4);
 
-        setNode("labeled", EDGE, "v1.34.3");
-        objects.onDelete(IntentObjectKind.NODE, "deleted");
-        assertThat(problems()).containsOnlyKeys("unlisted", "unchanged");
+    setNode("labeled", EDGE, "v1.34.3");
+    objects.onDelete(IntentObjectKind.NODE, "deleted");
+    assertThat(problems()).containsOnlyKeys("unlisted", "unchanged");
 
-        objects.onList(IntentObjectKind.NODE, Set.of("labeled", "unchanged"));
-        assertThat(problems()).containsOnlyKeys("unchanged");
-    }
+    objects.onList(IntentObjectKind.NODE, Set.of("labeled", "unchanged"));
+    assertThat(problems()).containsOnlyKeys("unchanged");
+  }
 
-    private Map<String, String> problems() {
-        var noneJoined =
-                new AbstractSet<String>() {
-                    @Override
-                    public boolean contains(Object name) {
-                        examined.add(name);
-                        return false;
-                    }
+  private Map<String, String> problems() {
+    var noneJoined =
+        new AbstractSet<String>() {
+          @Override
+          public boolean contains(Object name) {
+            examined.add(name);
+            return false;
+          }
 
-                    @Override
-                    public Iterator<String> iterator() {
-                        return Collections.emptyIterator();
-                    }
+          @Override
+          public Iterator<String> iterator() {
+            return Collections.emptyIterator();
+          }
 
-                    @Override
-                    public int size() {
-                        return 0;
-                    }
-                };
-        var fabric =
-                new Intent.FabricIntent(
-                        "beijing",
-                        new TreeSet<>(),
-                        new TreeSet<>(),
-                        new TreeMap<>(),
-                        new TreeSet<>(),
-                        null,
-                        CloudNetwork.NONE,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false);
-        var texts = new TreeMap<String, String>();
-        objects.nodeProblems(
-                        new Intent(
-                                fabric,
-                                nodes,
-                                new TreeMap<>(),
-                                new TreeMap<>(),
-                                ClusterSetIntent.NONE,
-                                PolicyIntent.EMPTY),
-                        noneJoined)
-                .forEach((node, problem) -> texts.put(node, problem.toString()));
-        return texts;
-    }
+          @Override
+          public int size() {
+            return 0;
+          }
+        };
+    var fabric =
+        new Intent.FabricIntent(
+            "beijing",
+            new TreeSet<>(),
+            new TreeSet<>(),
+            new TreeMap<>(),
+            new TreeSet<>(),
+            null,
+            CloudNetwork.NONE,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false);
+    var texts = new TreeMap<String, String>();
+    objects
+        .nodeProblems(
+            new Intent(
+                fabric,
+                nodes,
+                new TreeMap<>(),
+                new TreeMap<>(),
+                ClusterSetIntent.NONE,
+                PolicyIntent.EMPTY),
+            noneJoined)
+        .forEach((node, problem) -> texts.put(node, problem.toString()));
+    return texts;
+  }
 
-    private void setEdgeWorkloads(String edges) {
-        var spec = Map.of("workloads", Map.of("image", "selvedge", "edges", edges));
-        update(IntentObjectKind.FABRIC, "beijing", Map.of(), Map.of("spec", spec));
-    }
+  private void setEdgeWorkloads(String edges) {
+    var spec = Map.of("workloads", Map.of("image", "selvedge", "edges", edges));
+    update(IntentObjectKind.FABRIC, "beijing", Map.of(), Map.of("spec", spec));
+  }
 
-    private void setNode(String name, Map<String, String> labels, String kubeletVersion) {
-        var status = Map.of("nodeInfo", Map.of("kubeletVersion", kubeletVersion));
-        update(IntentObjectKind.NODE, name, labels, Map.of("status", status));
-        var roles = new TreeSet<>(Set.of(Role.EDGE));
-        nodes.put(
-                name,
-                new Intent.NodeIntent(
-                        name,
-                        "",
-                        roles,
-                        "",
-                        "",
-                        "",
-                        new TreeSet<>(),
-                        List.of(),
-                        new TreeSet<>(),
-                        CloudToEdgeAccess.PODS_ONLY,
-                        0));
-    }
+  private void setNode(String name, Map<String, String> labels, String kubeletVersion) {
+    var status = Map.of("nodeInfo", Map.of("kubeletVersion", kubeletVersion));
+    update(IntentObjectKind.NODE, name, labels, Map.of("status", status));
+    var roles = new TreeSet<>(Set.of(Role.EDGE));
+    nodes.put(
+        name,
+        new Intent.NodeIntent(
+            name,
+            "",
+            roles,
+            "",
+            "",
+            "",
+            new TreeSet<>(),
+            List.of(),
+            new TreeSet<>(),
+            CloudToEdgeAccess.PODS_ONLY,
+            0));
+  }
 
-    private void update(
-            IntentObjectKind kind,
-            String name,
-            Map<String, String> labels,
-            Map<String, Object> fields) {
-        var object = new GenericKubernetesResource();
-        object.setMetadata(
-                new ObjectMetaBuilder().withName(name).withUid(name).withLabels(labels).build());
-        object.setAdditionalProperties(fields);
-        objects.onUpdate(kind, object, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
-    }
+  private void update(
+      IntentObjectKind kind, String name, Map<String, String> labels, Map<String, Object> fields) {
+    var object = new GenericKubernetesResource();
+    object.setMetadata(
+        new ObjectMetaBuilder().withName(name).withUid(name).withLabels(labels).build());
+    object.setAdditionalProperties(fields);
+    objects.onUpdate(kind, object, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
+  }
 }

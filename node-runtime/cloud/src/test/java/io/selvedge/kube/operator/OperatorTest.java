@@ -20,50 +20,48 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class OperatorTest {
 
-    @ParameterizedTest
-    @CsvSource({
-        "false, 3, '', HEALTHY",
-        "false, 2, off, HEALTHY",
-        "false, 0, '', HEALTHY",
-        "true, 1, off gone, HEALTHY",
-        "true, 0, off gone, DEGRADED"
-    })
-    void ignoresOfflinePeersUnlessAConnectorReachesNone(
-            boolean connector,
-            int healthyTunnels,
-            String unresponsivePeers,
-            AgentRollingUpdate.NodeHealth expected) {
-        var off = NodeCheckResult.withoutResponse("off", "is off");
-        var all =
-                Map.of(
-                        "it",
-                        NodeCheckResults.of(
-                                "it",
-                                healthyTunnels,
-                                unresponsivePeers.isEmpty()
-                                        ? new String[0]
-                                        : unresponsivePeers.split(" ")),
-                        "on",
-                        NodeCheckResults.of("on", 1),
-                        "off",
-                        off,
-                        "gone",
-                        off);
-        assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
-        assertThat(Operator.health("off", connector, all))
-                .isEqualTo(AgentRollingUpdate.NodeHealth.UNRESPONSIVE);
-    }
+  @ParameterizedTest
+  @CsvSource({
+    "false, 3, '', HEALTHY",
+    "false, 2, off, HEALTHY",
+    "false, 0, '', HEALTHY",
+    "true, 1, off gone, HEALTHY",
+    "true, 0, off gone, DEGRADED"
+  })
+  void ignoresOfflinePeersUnlessAConnectorReachesNone(
+      boolean connector,
+      int healthyTunnels,
+      String unresponsivePeers,
+      AgentRollingUpdate.NodeHealth expected) {
+    var off = NodeCheckResult.withoutResponse("off", "is off");
+    var all =
+        Map.of(
+            "it",
+            NodeCheckResults.of(
+                "it",
+                healthyTunnels,
+                unresponsivePeers.isEmpty() ? new String[0] : unresponsivePeers.split(" ")),
+            "on",
+            NodeCheckResults.of("on", 1),
+            "off",
+            off,
+            "gone",
+            off);
+    assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
+    assertThat(Operator.health("off", connector, all))
+        .isEqualTo(AgentRollingUpdate.NodeHealth.UNRESPONSIVE);
+  }
 
-    @ParameterizedTest
-    @CsvSource({"HEALTHY, , HEALTHY", "DEGRADED, a fault, DEGRADED", "UNKNOWN, , UNRESPONSIVE"})
-    void usesTheReportedHealthInALargeFleet(
-            PathHealth reported, @Nullable String cause, AgentRollingUpdate.NodeHealth expected) {
-        var all =
-                Map.of(
-                        "it",
-                        NodeCheckResult.reported("it", EnumNames.lower(reported), cause),
-                        "on",
-                        NodeCheckResults.of("on", 1));
-        assertThat(Operator.health("it", false, all)).isEqualTo(expected);
-    }
+  @ParameterizedTest
+  @CsvSource({"HEALTHY, , HEALTHY", "DEGRADED, a fault, DEGRADED", "UNKNOWN, , UNRESPONSIVE"})
+  void usesTheReportedHealthInALargeFleet(
+      PathHealth reported, @Nullable String cause, AgentRollingUpdate.NodeHealth expected) {
+    var all =
+        Map.of(
+            "it",
+            NodeCheckResult.reported("it", EnumNames.lower(reported), cause),
+            "on",
+            NodeCheckResults.of("on", 1));
+    assertThat(Operator.health("it", false, all)).isEqualTo(expected);
+  }
 }

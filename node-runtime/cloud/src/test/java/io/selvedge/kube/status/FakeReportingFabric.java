@@ -34,158 +34,153 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  * healthy tunnels unless a test changes its report.
  */
 final class FakeReportingFabric {
-    private final SortedMap<String, NodeCheckResult> nodes = new TreeMap<>();
-    private final Map<String, IntentSourceReadResult.Snapshot> objects = new TreeMap<>();
-    private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
+  private final SortedMap<String, NodeCheckResult> nodes = new TreeMap<>();
+  private final Map<String, IntentSourceReadResult.Snapshot> objects = new TreeMap<>();
+  private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
 
-    FakeReportingFabric() {
-        add("fabrics/beijing", SampleManifests.fabricOf(-1));
-        for (int i = 0; i < 4; i++) {
-            var all = SampleManifests.fabricOf(i);
-            add("nodes/node" + i, all.substring(all.lastIndexOf("---")));
-            report("node" + i, 3);
-        }
-        declareMembers("beijing.connector", "beijing.node1", "beijing.node2", "beijing.node3");
+  FakeReportingFabric() {
+    add("fabrics/beijing", SampleManifests.fabricOf(-1));
+    for (int i = 0; i < 4; i++) {
+      var all = SampleManifests.fabricOf(i);
+      add("nodes/node" + i, all.substring(all.lastIndexOf("---")));
+      report("node" + i, 3);
     }
+    declareMembers("beijing.connector", "beijing.node1", "beijing.node2", "beijing.node3");
+  }
 
-    /** Adds an object in parsed form without line numbers, as an API server provides it. */
-    @SuppressWarnings("unchecked") // all manifests in these tests are maps
-    void add(String path, String manifest) {
-        var yaml = new Load(LoadSettings.builder().build());
-        objects.put(
-                path, ManifestReader.read(path, (Map<String, ?>) yaml.loadFromString(manifest)));
-    }
+  /** Adds an object in parsed form without line numbers, as an API server provides it. */
+  @SuppressWarnings("unchecked") // all manifests in these tests are maps
+  void add(String path, String manifest) {
+    var yaml = new Load(LoadSettings.builder().build());
+    objects.put(path, ManifestReader.read(path, (Map<String, ?>) yaml.loadFromString(manifest)));
+  }
 
-    void declareMembers(String... members) {
-        add(
-                "communities/line-1",
-                """
-                apiVersion: fabedge.io/v1alpha1
-                kind: Community
-                metadata: { name: line-1 }
-                spec: { members: [%s] }
-                """
-                        .formatted(String.join(", ", members)));
-    }
+  void declareMembers(String... members) {
+    add(
+        "communities/line-1",
+        """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: line-1 }
+        spec: { members: [%s] }
+        """
+            .formatted(String.join(", ", members)));
+  }
 
-    void setPropagatedMembers(String... members) {
-        propagatedMembers = Set.of(members);
-    }
+  void setPropagatedMembers(String... members) {
+    propagatedMembers = Set.of(members);
+  }
 
-    /** Sets a node's report: its number of peers, and the peers that do not respond to it. */
-    void report(String node, int peers, String... unresponsivePeers) {
-        nodes.put(
-                node,
-                NodeCheckResults.of(node, peers - unresponsivePeers.length, unresponsivePeers));
-    }
+  /** Sets a node's report: its number of peers, and the peers that do not respond to it. */
+  void report(String node, int peers, String... unresponsivePeers) {
+    nodes.put(node, NodeCheckResults.of(node, peers - unresponsivePeers.length, unresponsivePeers));
+  }
 
-    /** Attributes a problem to a node, in addition to the node's last report. */
-    void blame(String node, String reason, String cause) {
-        nodes.computeIfPresent(
-                node,
-                (_, last) ->
-                        last.withHealth(
-                                PathHealth.DEGRADED,
-                                LocalNodeHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
-                                cause));
-    }
+  /** Attributes a problem to a node, in addition to the node's last report. */
+  void blame(String node, String reason, String cause) {
+    nodes.computeIfPresent(
+        node,
+        (_, last) ->
+            last.withHealth(
+                PathHealth.DEGRADED,
+                LocalNodeHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
+                cause));
+  }
 
-    void makeUnresponsive(String node) {
-        nodes.put(node, NodeCheckResult.withoutResponse(node, "is off"));
-    }
+  void makeUnresponsive(String node) {
+    nodes.put(node, NodeCheckResult.withoutResponse(node, "is off"));
+  }
 
-    void switchOffSpare(String node) {
-        nodes.put(node, NodeCheckResult.idleSpare(node));
-    }
+  void switchOffSpare(String node) {
+    nodes.put(node, NodeCheckResult.idleSpare(node));
+  }
 
-    /** Marks an edge's Node as Kubernetes does when the kubelet stops reporting. */
-    void loseKubelet(int edge) {
-        var all = SampleManifests.fabricOf(edge);
-        add(
-                "nodes/node" + edge,
-                all.substring(all.lastIndexOf("---"))
-                        + "status: { conditions: [{ type: Ready, status: Unknown }] }\n");
-    }
+  /** Marks an edge's Node as Kubernetes does when the kubelet stops reporting. */
+  void loseKubelet(int edge) {
+    var all = SampleManifests.fabricOf(edge);
+    add(
+        "nodes/node" + edge,
+        all.substring(all.lastIndexOf("---"))
+            + "status: { conditions: [{ type: Ready, status: Unknown }] }\n");
+  }
 
-    void removeReport(String node) {
-        nodes.remove(node);
-    }
+  void removeReport(String node) {
+    nodes.remove(node);
+  }
 
-    /**
-     * Returns the declarations of the object at the path, or an empty result if the object does not
-     * exist.
-     */
-    IntentSourceReadResult.Snapshot declaredBy(String path) {
-        return objects.getOrDefault(
-                path, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
-    }
+  /**
+   * Returns the declarations of the object at the path, or an empty result if the object does not
+   * exist.
+   */
+  IntentSourceReadResult.Snapshot declaredBy(String path) {
+    return objects.getOrDefault(path, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
+  }
 
-    IntentSourceReadResult.Snapshot declared() {
-        return new IntentSourceReadResult.Snapshot(
-                objects.values().stream().flatMap(each -> each.declarations().stream()).toList(),
-                objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
-    }
+  IntentSourceReadResult.Snapshot declared() {
+    return new IntentSourceReadResult.Snapshot(
+        objects.values().stream().flatMap(each -> each.declarations().stream()).toList(),
+        objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
+  }
 
-    IntentResult assemble() {
-        return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
-    }
+  IntentResult assemble() {
+    return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
+  }
 
-    IntentWithErrors desired() {
-        return IntentWithErrors.of(declared(), assemble());
-    }
+  IntentWithErrors desired() {
+    return IntentWithErrors.of(declared(), assemble());
+  }
 
-    StatusCalculator calculator() {
-        return new StatusCalculator(
-                desired(),
-                objects.keySet(),
-                new FabricHealth(
-                        List.copyOf(nodes.values()),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        Map.of("line-1", List.copyOf(propagatedMembers))));
-    }
+  StatusCalculator calculator() {
+    return new StatusCalculator(
+        desired(),
+        objects.keySet(),
+        new FabricHealth(
+            List.copyOf(nodes.values()),
+            List.of(),
+            List.of(),
+            List.of(),
+            Map.of("line-1", List.copyOf(propagatedMembers))));
+  }
 
-    /**
-     * Returns the computed status conditions of the object at the path, such as {@code
-     * nodes/node1}.
-     */
-    SortedMap<ConditionType, StatusCondition> conditions(String path) {
-        return calculator().of(object(path, Map.of()));
-    }
+  /**
+   * Returns the computed status conditions of the object at the path, such as {@code nodes/node1}.
+   */
+  SortedMap<ConditionType, StatusCondition> conditions(String path) {
+    return calculator().of(object(path, Map.of()));
+  }
 
-    StatusCondition healthCondition(String path) {
-        var condition = conditions(path).get(ConditionType.HEALTHY);
-        if (condition == null) {
-            throw new AssertionError("no Healthy condition for " + path);
-        }
-        return condition;
+  StatusCondition healthCondition(String path) {
+    var condition = conditions(path).get(ConditionType.HEALTHY);
+    if (condition == null) {
+      throw new AssertionError("no Healthy condition for " + path);
     }
+    return condition;
+  }
 
-    /**
-     * Returns the object at the path as an API server provides it.
-     *
-     * @param status the object's current status, or null if it has none
-     */
-    ObservedKubeObject object(String path, @Nullable Map<String, Object> status) {
-        var plural = path.substring(0, path.indexOf('/'));
-        var kind =
-                Stream.of(IntentObjectKind.values())
-                        .filter(each -> each.plural().equals(plural))
-                        .findFirst()
-                        .orElseThrow();
-        var object = new GenericKubernetesResource();
-        object.setMetadata(
-                new ObjectMetaBuilder()
-                        .withName(path.substring(plural.length() + 1))
-                        .withUid("uid of " + path)
-                        .withGeneration(plural.equals("nodes") ? null : 7L)
-                        .build());
-        var fields = new HashMap<String, Object>();
-        if (status != null) {
-            fields.put("status", status);
-        }
-        object.setAdditionalProperties(fields);
-        return ObservedKubeObject.of(kind, object, declaredBy(path));
+  /**
+   * Returns the object at the path as an API server provides it.
+   *
+   * @param status the object's current status, or null if it has none
+   */
+  ObservedKubeObject object(String path, @Nullable Map<String, Object> status) {
+    var plural = path.substring(0, path.indexOf('/'));
+    var kind =
+        Stream.of(IntentObjectKind.values())
+            .filter(each -> each.plural().equals(plural))
+            .findFirst()
+            .orElseThrow();
+    var object = new GenericKubernetesResource();
+    object.setMetadata(
+        new ObjectMetaBuilder()
+            .withName(path.substring(plural.length() + 1))
+            .withUid("uid of " + path)
+            .withGeneration(plural.equals("nodes") ? null : 7L)
+            .build());
+    var fields = new HashMap<String, Object>();
+    if (status != null) {
+      fields.put("status", status);
     }
+    object.setAdditionalProperties(fields);
+    return ObservedKubeObject.of(kind, object, declaredBy(path));
+  }
 }

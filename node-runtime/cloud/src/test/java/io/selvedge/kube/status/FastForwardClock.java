@@ -11,19 +11,19 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A clock that advances only when a thread waits. Each wait takes 20 ms of real time. */
 public final class FastForwardClock implements LoopClock {
-    private final AtomicLong nanos = new AtomicLong();
+  private final AtomicLong nanos = new AtomicLong();
 
-    @Override
-    public Instant instant() {
-        return Instant.EPOCH.plusNanos(nanos.get());
-    }
+  @Override
+  public Instant instant() {
+    return Instant.EPOCH.plusNanos(nanos.get());
+  }
 
-    @Override
-    public boolean tryAcquire(Semaphore signal, Duration timeout) throws InterruptedException {
-        if (signal.tryAcquire(20, TimeUnit.MILLISECONDS)) {
-            return true;
-        }
-        nanos.addAndGet(Math.max(0, timeout.toNanos()));
-        return false;
+  @Override
+  public boolean tryAcquire(Semaphore signal, Duration timeout) throws InterruptedException {
+    if (signal.tryAcquire(20, TimeUnit.MILLISECONDS)) {
+      return true;
     }
+    nanos.addAndGet(Math.max(0, timeout.toNanos()));
+    return false;
+  }
 }

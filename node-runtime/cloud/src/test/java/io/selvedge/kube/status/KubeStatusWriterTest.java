@@ -31,110 +31,109 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests writing object status to an API server that returns errors. */
 class KubeStatusWriterTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(40);
-    private static final byte[] RESPONSE_BODY =
-            """
-            {"apiVersion": "v1", "kind": "Status", "metadata": {}, "message": "slow down"}
-            """
-                    .getBytes(StandardCharsets.UTF_8);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
+  private static final byte[] RESPONSE_BODY =
+      """
+      {"apiVersion": "v1", "kind": "Status", "metadata": {}, "message": "slow down"}
+      """
+          .getBytes(StandardCharsets.UTF_8);
 
-    private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
-    private final LoopClock clock = new FastForwardClock();
-    private final HttpServer server;
-    @TempDir private Path directory = Path.of("");
-    private KubeStatusWriter status;
+  private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
+  private final LoopClock clock = new FastForwardClock();
+  private final HttpServer server;
+  @TempDir private Path directory = Path.of("");
+  private KubeStatusWriter status;
 
-    KubeStatusWriterTest() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    }
+  KubeStatusWriterTest() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+  }
 
-    @BeforeEach
-    void startWriter() throws IOException {
-        var nodes =
-                new KubeStatusWriter.NodeHealthSource(
-                        _ -> ApiResponse.problem(503, "no node is running"), Map::of, () -> 0);
-        status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
-    }
+  @BeforeEach
+  void startWriter() throws IOException {
+    var nodes =
+        new KubeStatusWriter.NodeHealthSource(
+            _ -> ApiResponse.problem(503, "no node is running"), Map::of, () -> 0);
+    status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
+  }
 
-    @AfterEach
-    void stop() {
-        status.close();
-        server.stop(0);
-    }
+  @AfterEach
+  void stop() {
+    status.close();
+    server.stop(0);
+  }
 
-    @Test
-    void reportsErrorAndBacksOffWhenServerRejectsWrites() {
-        var errorsAtRequests = new CopyOnWriteArrayList<String>();
-        respondWith(() -> {
-            errorsAtRequests.add(status.lastError().orElse(""));
-            return errorsAtRequests.size() <= 3 ? 429 : 200;
+  @Test
+  void reportsErrorAndBacksOffWhenServerRejectsWrites() {
+    var errorsAtRequests = new CopyOnWriteArrayList<String>();
+    respondWith(() -> {
+      errorsAtRequests.add(status.lastError().orElse(""));
+      return errorsAtRequests.size() <= 3 ? 429 : 200;
+    });
+
+    declareCommunities("line-1");
+
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> errorsAtRequests.size() > 3 && status.lastError().isEmpty());
+    var error = errorsAtRequests.get(3);
+    assertThat(error).endsWith("may be out of date: slow down");
+    assertThat(errorsAtRequests).filteredOn(each -> !each.isEmpty()).containsExactly(error);
+  }
+
+  /**
+   * An object may reject every status update, for example if its resource definition is outdated.
+   */
+  @Test
+  void rejectedObjectDoesNotBlockOtherObjects() {
+    respondWith(() -> 422);
+
+    declareCommunities("line-1", "line-2", "line-3");
+
+    await().atMost(TIMEOUT).until(() -> requestedPaths.size() == 3);
+  }
+
+  private void respondWith(IntSupplier statusCode) {
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            requestedPaths.add(exchange.getRequestURI().getPath());
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(statusCode.getAsInt(), RESPONSE_BODY.length);
+            exchange.getResponseBody().write(RESPONSE_BODY);
+          }
         });
+    server.start();
+  }
 
-        declareCommunities("line-1");
-
-        await().atMost(TIMEOUT)
-                .until(() -> errorsAtRequests.size() > 3 && status.lastError().isEmpty());
-        var error = errorsAtRequests.get(3);
-        assertThat(error).endsWith("may be out of date: slow down");
-        assertThat(errorsAtRequests).filteredOn(each -> !each.isEmpty()).containsExactly(error);
+  private void declareCommunities(String... names) {
+    var fabric = new FakeReportingFabric();
+    for (var name : names) {
+      status.onUpdate(
+          IntentObjectKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
     }
+    status.leader(true);
+    status.updateIntent(fabric.declared(), fabric.assemble());
+  }
 
-    /**
-     * An object may reject every status update, for example if its resource definition is outdated.
-     */
-    @Test
-    void rejectedObjectDoesNotBlockOtherObjects() {
-        respondWith(() -> 422);
+  private static GenericKubernetesResource named(String name) {
+    var object = new GenericKubernetesResource();
+    object.setMetadata(new ObjectMetaBuilder().withName(name).build());
+    return object;
+  }
 
-        declareCommunities("line-1", "line-2", "line-3");
-
-        await().atMost(TIMEOUT).until(() -> requestedPaths.size() == 3);
-    }
-
-    private void respondWith(IntSupplier statusCode) {
-        server.createContext(
-                "/",
-                exchange -> {
-                    try (exchange) {
-                        requestedPaths.add(exchange.getRequestURI().getPath());
-                        exchange.getRequestBody().readAllBytes();
-                        exchange.sendResponseHeaders(statusCode.getAsInt(), RESPONSE_BODY.length);
-                        exchange.getResponseBody().write(RESPONSE_BODY);
-                    }
-                });
-        server.start();
-    }
-
-    private void declareCommunities(String... names) {
-        var fabric = new FakeReportingFabric();
-        for (var name : names) {
-            status.onUpdate(
-                    IntentObjectKind.COMMUNITY,
-                    named(name),
-                    fabric.declaredBy("communities/line-1"));
-        }
-        status.leader(true);
-        status.updateIntent(fabric.declared(), fabric.assemble());
-    }
-
-    private static GenericKubernetesResource named(String name) {
-        var object = new GenericKubernetesResource();
-        object.setMetadata(new ObjectMetaBuilder().withName(name).build());
-        return object;
-    }
-
-    private KubeApiConnectionConfig access(int port) throws IOException {
-        return new KubeApiConnectionConfig(
-                Files.writeString(
-                        directory.resolve("kubeconfig"),
-                        """
-                        apiVersion: v1
-                        kind: Config
-                        clusters: [{ name: test, cluster: { server: "http://127.0.0.1:%d" } }]
-                        users: [{ name: user, user: { token: none } }]
-                        contexts: [{ name: test, context: { cluster: test, user: user } }]
-                        current-context: test
-                        """
-                                .formatted(port)));
-    }
+  private KubeApiConnectionConfig access(int port) throws IOException {
+    return new KubeApiConnectionConfig(
+        Files.writeString(
+            directory.resolve("kubeconfig"),
+            """
+            apiVersion: v1
+            kind: Config
+            clusters: [{ name: test, cluster: { server: "http://127.0.0.1:%d" } }]
+            users: [{ name: user, user: { token: none } }]
+            contexts: [{ name: test, context: { cluster: test, user: user } }]
+            current-context: test
+            """
+                .formatted(port)));
+  }
 }

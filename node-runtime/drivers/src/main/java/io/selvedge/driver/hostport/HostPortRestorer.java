@@ -54,286 +54,278 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostPortRestorer {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HostPortRestorer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(HostPortRestorer.class);
 
-    private static final String NFT_PROGRAM = "xtables-nft-multi";
+  private static final String NFT_PROGRAM = "xtables-nft-multi";
 
-    /** The name of portmap's backend for hosts without iptables. */
-    private static final String NFTABLES = "nftables";
+  /** The name of portmap's backend for hosts without iptables. */
+  private static final String NFTABLES = "nftables";
 
-    private static final String MAIN_CHAIN = "CNI-HOSTPORT-DNAT";
-    private static final String POD_CHAIN_PREFIX = "CNI-DN-";
-    private static final int CHAIN_NAME_LENGTH = 28;
-    private static final int CHAIN_ATTRIBUTE = 2;
-    private static final int MAX_DELETED_RULES = 4_096;
-    private static final int MAX_LISTED_PODS = 5;
+  private static final String MAIN_CHAIN = "CNI-HOSTPORT-DNAT";
+  private static final String POD_CHAIN_PREFIX = "CNI-DN-";
+  private static final int CHAIN_NAME_LENGTH = 28;
+  private static final int CHAIN_ATTRIBUTE = 2;
+  private static final int MAX_DELETED_RULES = 4_096;
+  private static final int MAX_LISTED_PODS = 5;
 
-    /** Matches the jumps to portmap's main chain, from the chains PREROUTING and OUTPUT. */
-    private static final Pattern MAIN_JUMP = Pattern.compile("(?:jump|-j) " + MAIN_CHAIN);
+  /** Matches the jumps to portmap's main chain, from the chains PREROUTING and OUTPUT. */
+  private static final Pattern MAIN_JUMP = Pattern.compile("(?:jump|-j) " + MAIN_CHAIN);
 
-    /**
-     * The time for which rules must be missing before they are restored. A runtime that stops a pod
-     * deletes the rules first, and a firewall reload may take several transactions.
-     */
-    private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
+  /**
+   * The time for which rules must be missing before they are restored. A runtime that stops a pod
+   * deletes the rules first, and a firewall reload may take several transactions.
+   */
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
-    private final CommandRunner commands;
-    private final CniCachePodLister cache;
-    private final List<Path> pluginDirs;
-    private final Path linkDir;
-    private final Path hostRoot;
-    private final Queue<DeletedRule> deleted = new ArrayBlockingQueue<>(MAX_DELETED_RULES);
+  private final CommandRunner commands;
+  private final CniCachePodLister cache;
+  private final List<Path> pluginDirs;
+  private final Path linkDir;
+  private final Path hostRoot;
+  private final Queue<DeletedRule> deleted = new ArrayBlockingQueue<>(MAX_DELETED_RULES);
 
-    /** The mappings of deleted rules that have not been restored, by the pod's chain name. */
-    private final Map<String, Set<PortMapping>> unrestored = new HashMap<>();
+  /** The mappings of deleted rules that have not been restored, by the pod's chain name. */
+  private final Map<String, Set<PortMapping>> unrestored = new HashMap<>();
 
-    /** The pods whose rules were restored, by sandbox ID. */
-    private final Map<String, Sandbox> restored = new HashMap<>();
+  /** The pods whose rules were restored, by sandbox ID. */
+  private final Map<String, Sandbox> restored = new HashMap<>();
 
-    /** The iptables program or {@link #NFTABLES} that last had portmap's rules; null if unknown. */
-    private volatile @Nullable String backend;
+  /** The iptables program or {@link #NFTABLES} that last had portmap's rules; null if unknown. */
+  private volatile @Nullable String backend;
 
-    private record DeletedRule(String chain, PortMapping mapping) {}
+  private record DeletedRule(String chain, PortMapping mapping) {}
 
-    private record Sandbox(
-            String id, RunningPod pod, Map<?, ?> result, Collection<PortMapping> mappings) {
+  private record Sandbox(
+      String id, RunningPod pod, Map<?, ?> result, Collection<PortMapping> mappings) {
 
-        String describe() {
-            return "%s/%s (hostPort %s)"
-                    .formatted(
-                            pod.namespace(),
-                            pod.name(),
-                            mappings.stream()
-                                    .map(each -> each.hostPort() + "/" + each.protocol())
-                                    .sorted()
-                                    .collect(Collectors.joining(", ")));
-        }
+    String describe() {
+      return "%s/%s (hostPort %s)"
+          .formatted(
+              pod.namespace(),
+              pod.name(),
+              mappings.stream()
+                  .map(each -> each.hostPort() + "/" + each.protocol())
+                  .sorted()
+                  .collect(Collectors.joining(", ")));
     }
+  }
 
-    /**
-     * Creates a restorer.
-     *
-     * @param results the directory of the runtime's CNI result cache
-     * @param pluginDirs the directories in which to search for portmap, in order
-     * @param linkDir a private directory for the links through which portmap finds iptables
-     * @param hostRoot the host's root directory, which has its programs and the lock of
-     *     iptables-legacy
-     */
-    public HostPortRestorer(
-            CommandRunner commands,
-            Path results,
-            List<Path> pluginDirs,
-            Path linkDir,
-            Path hostRoot) {
-        this.commands = commands;
-        this.cache = new CniCachePodLister(results);
-        this.pluginDirs = List.copyOf(pluginDirs);
-        this.linkDir = linkDir;
-        this.hostRoot = hostRoot;
-    }
+  /**
+   * Creates a restorer.
+   *
+   * @param results the directory of the runtime's CNI result cache
+   * @param pluginDirs the directories in which to search for portmap, in order
+   * @param linkDir a private directory for the links through which portmap finds iptables
+   * @param hostRoot the host's root directory, which has its programs and the lock of
+   *     iptables-legacy
+   */
+  public HostPortRestorer(
+      CommandRunner commands, Path results, List<Path> pluginDirs, Path linkDir, Path hostRoot) {
+    this.commands = commands;
+    this.cache = new CniCachePodLister(results);
+    this.pluginDirs = List.copyOf(pluginDirs);
+    this.linkDir = linkDir;
+    this.hostRoot = hostRoot;
+  }
 
-    /** Records a rule that the kernel reports as deleted, if the rule implemented a hostPort. */
-    public void onRuleDeleted(NetlinkMessage rule) {
-        var chain = rule.get(CHAIN_ATTRIBUTE).text();
-        var mapping = chain.startsWith(POD_CHAIN_PREFIX) ? PortMapping.ofRule(rule) : null;
-        if (mapping != null) {
-            backend = NFT_PROGRAM;
-            var _ = deleted.offer(new DeletedRule(chain, mapping));
-        }
+  /** Records a rule that the kernel reports as deleted, if the rule implemented a hostPort. */
+  public void onRuleDeleted(NetlinkMessage rule) {
+    var chain = rule.get(CHAIN_ATTRIBUTE).text();
+    var mapping = chain.startsWith(POD_CHAIN_PREFIX) ? PortMapping.ofRule(rule) : null;
+    if (mapping != null) {
+      backend = NFT_PROGRAM;
+      var _ = deleted.offer(new DeletedRule(chain, mapping));
     }
+  }
 
-    /**
-     * Restores missing rules. Returns a description of the pods whose hostPorts are still lost,
-     * with the fix, or null if there are none. Starts no process if no pod has a hostPort.
-     */
-    public @Nullable Problem restore() throws IOException {
-        removeRulesOfStoppedPods();
-        if (findLost().isEmpty()) {
-            return null;
-        }
-        LockSupport.parkNanos(SETTLE_TIME.toNanos());
-        var failed = new TreeSet<String>();
-        var reason = "";
-        for (var sandbox : findLost()) {
-            try {
-                portmap("ADD", sandbox);
-                restored.put(sandbox.id(), sandbox);
-                unrestored.remove(chainOf(sandbox.id()));
-                LOG.atInfo().log("restored the portmap rules of pod {}", sandbox.describe());
-            } catch (IOException unrepaired) {
-                failed.add(sandbox.describe());
-                reason = String.valueOf(unrepaired.getMessage());
-            }
-        }
-        removeRulesOfStoppedPods();
-        return failed.isEmpty()
-                ? null
-                : Problem.error(
-                        "the hostPorts of %d pods are unreachable, because the rules of the portmap plugin were deleted and cannot be restored (%s)"
-                                .formatted(failed.size(), reason),
-                        "delete these pods so that they are recreated: %s"
-                                .formatted(Texts.first(failed, MAX_LISTED_PODS)));
+  /**
+   * Restores missing rules. Returns a description of the pods whose hostPorts are still lost, with
+   * the fix, or null if there are none. Starts no process if no pod has a hostPort.
+   */
+  public @Nullable Problem restore() throws IOException {
+    removeRulesOfStoppedPods();
+    if (findLost().isEmpty()) {
+      return null;
     }
+    LockSupport.parkNanos(SETTLE_TIME.toNanos());
+    var failed = new TreeSet<String>();
+    var reason = "";
+    for (var sandbox : findLost()) {
+      try {
+        portmap("ADD", sandbox);
+        restored.put(sandbox.id(), sandbox);
+        unrestored.remove(chainOf(sandbox.id()));
+        LOG.atInfo().log("restored the portmap rules of pod {}", sandbox.describe());
+      } catch (IOException unrepaired) {
+        failed.add(sandbox.describe());
+        reason = String.valueOf(unrepaired.getMessage());
+      }
+    }
+    removeRulesOfStoppedPods();
+    return failed.isEmpty()
+        ? null
+        : Problem.error(
+            "the hostPorts of %d pods are unreachable, because the rules of the portmap plugin were deleted and cannot be restored (%s)"
+                .formatted(failed.size(), reason),
+            "delete these pods so that they are recreated: %s"
+                .formatted(Texts.first(failed, MAX_LISTED_PODS)));
+  }
 
-    /**
-     * Deletes restored rules whose pod has stopped. The runtime normally does that, but it may have
-     * deleted the pod's rules just before they were restored.
-     */
-    private void removeRulesOfStoppedPods() throws IOException {
-        if (!restored.isEmpty()) {
-            var stopped = new HashMap<>(restored);
-            cache.running().forEach(each -> stopped.remove(each.id()));
-            for (var sandbox : stopped.values()) {
-                restored.remove(sandbox.id());
-                portmap("DEL", sandbox);
-            }
-        }
+  /**
+   * Deletes restored rules whose pod has stopped. The runtime normally does that, but it may have
+   * deleted the pod's rules just before they were restored.
+   */
+  private void removeRulesOfStoppedPods() throws IOException {
+    if (!restored.isEmpty()) {
+      var stopped = new HashMap<>(restored);
+      cache.running().forEach(each -> stopped.remove(each.id()));
+      for (var sandbox : stopped.values()) {
+        restored.remove(sandbox.id());
+        portmap("DEL", sandbox);
+      }
     }
+  }
 
-    private List<Sandbox> findLost() throws IOException {
-        for (var rule = deleted.poll(); rule != null; rule = deleted.poll()) {
-            unrestored.computeIfAbsent(rule.chain(), _ -> new HashSet<>()).add(rule.mapping());
-        }
-        var listings = new HashMap<Boolean, String>();
-        var lost = new LinkedHashMap<String, Sandbox>();
-        for (var each : cache.running()) {
-            var chain = chainOf(each.id());
-            var cached = PortMapping.ofCachedResult(each.cached());
-            Collection<PortMapping> mappings =
-                    cached.isEmpty() ? unrestored.getOrDefault(chain, Set.of()) : cached;
-            for (var address : each.pod().addresses()) {
-                boolean v6 = address.isV6();
-                if (mappings.stream().noneMatch(mapping -> mapping.appliesTo(v6))) {
-                    continue;
-                }
-                var rules = listings.get(v6);
-                if (rules == null) {
-                    rules = listRules(v6);
-                    listings.put(v6, rules);
-                }
-                // portmap never deletes the jumps to its main chain. If they exist and the cache
-                // has no mappings, then portmap itself has deleted the pod's rules.
-                boolean intact =
-                        MAIN_JUMP.matcher(rules).results().count() >= 2
-                                && (cached.isEmpty()
-                                        || rules.contains("jump " + chain)
-                                        || rules.contains("-j " + chain));
-                // The nftables backend of portmap writes the sandbox ID as a rule's whole comment.
-                if (!intact && !rules.contains("comment \"" + each.id() + '"')) {
-                    lost.put(chain, new Sandbox(each.id(), each.pod(), each.result(), mappings));
-                }
-            }
-        }
-        unrestored.keySet().retainAll(lost.keySet());
-        return List.copyOf(lost.values());
+  private List<Sandbox> findLost() throws IOException {
+    for (var rule = deleted.poll(); rule != null; rule = deleted.poll()) {
+      unrestored.computeIfAbsent(rule.chain(), _ -> new HashSet<>()).add(rule.mapping());
     }
+    var listings = new HashMap<Boolean, String>();
+    var lost = new LinkedHashMap<String, Sandbox>();
+    for (var each : cache.running()) {
+      var chain = chainOf(each.id());
+      var cached = PortMapping.ofCachedResult(each.cached());
+      Collection<PortMapping> mappings =
+          cached.isEmpty() ? unrestored.getOrDefault(chain, Set.of()) : cached;
+      for (var address : each.pod().addresses()) {
+        boolean v6 = address.isV6();
+        if (mappings.stream().noneMatch(mapping -> mapping.appliesTo(v6))) {
+          continue;
+        }
+        var rules = listings.get(v6);
+        if (rules == null) {
+          rules = listRules(v6);
+          listings.put(v6, rules);
+        }
+        // portmap never deletes the jumps to its main chain. If they exist and the cache
+        // has no mappings, then portmap itself has deleted the pod's rules.
+        boolean intact =
+            MAIN_JUMP.matcher(rules).results().count() >= 2
+                && (cached.isEmpty()
+                    || rules.contains("jump " + chain)
+                    || rules.contains("-j " + chain));
+        // The nftables backend of portmap writes the sandbox ID as a rule's whole comment.
+        if (!intact && !rules.contains("comment \"" + each.id() + '"')) {
+          lost.put(chain, new Sandbox(each.id(), each.pod(), each.result(), mappings));
+        }
+      }
+    }
+    unrestored.keySet().retainAll(lost.keySet());
+    return List.copyOf(lost.values());
+  }
 
-    /** Lists the NAT rules of all backends that portmap can use, and notes which one it uses. */
-    private String listRules(boolean v6) throws IOException {
-        var nft = listTable(v6, "nat");
-        var legacy = LegacyIptables.rules(commands, v6);
-        if (nft.contains(MAIN_CHAIN) != legacy.contains(MAIN_CHAIN)) {
-            backend = nft.contains(MAIN_CHAIN) ? NFT_PROGRAM : LegacyIptables.PROGRAM;
-        }
-        var own = listTable(v6, "cni_hostport");
-        if (!own.isEmpty() && !(nft + legacy).contains(MAIN_CHAIN)) {
-            backend = NFTABLES;
-        }
-        return nft + legacy + own;
+  /** Lists the NAT rules of all backends that portmap can use, and notes which one it uses. */
+  private String listRules(boolean v6) throws IOException {
+    var nft = listTable(v6, "nat");
+    var legacy = LegacyIptables.rules(commands, v6);
+    if (nft.contains(MAIN_CHAIN) != legacy.contains(MAIN_CHAIN)) {
+      backend = nft.contains(MAIN_CHAIN) ? NFT_PROGRAM : LegacyIptables.PROGRAM;
     }
+    var own = listTable(v6, "cni_hostport");
+    if (!own.isEmpty() && !(nft + legacy).contains(MAIN_CHAIN)) {
+      backend = NFTABLES;
+    }
+    return nft + legacy + own;
+  }
 
-    private boolean hostHas(String program) {
-        return Stream.of("usr/sbin", "usr/bin", "sbin", "bin", "usr/local/sbin", "usr/local/bin")
-                .anyMatch(each ->
-                        Files.exists(
-                                hostRoot.resolve(each).resolve(program),
-                                LinkOption.NOFOLLOW_LINKS));
-    }
+  private boolean hostHas(String program) {
+    return Stream.of("usr/sbin", "usr/bin", "sbin", "bin", "usr/local/sbin", "usr/local/bin")
+        .anyMatch(each ->
+            Files.exists(hostRoot.resolve(each).resolve(program), LinkOption.NOFOLLOW_LINKS));
+  }
 
-    /** Returns a warning if the host lacks the programs that portmap runs, or else null. */
-    public @Nullable Problem missingPrograms() {
-        return hostHas("iptables") || hostHas(NftCommand.PROGRAM)
-                ? null
-                : Problem.warning(
-                        "pods with a hostPort cannot start, because the host has neither nft nor iptables",
-                        "install the package nftables");
-    }
+  /** Returns a warning if the host lacks the programs that portmap runs, or else null. */
+  public @Nullable Problem missingPrograms() {
+    return hostHas("iptables") || hostHas(NftCommand.PROGRAM)
+        ? null
+        : Problem.warning(
+            "pods with a hostPort cannot start, because the host has neither nft nor iptables",
+            "install the package nftables");
+  }
 
-    private String listTable(boolean v6, String table) throws IOException {
-        return new NftCommand(commands)
-                .listIfPresent("table %s %s".formatted(v6 ? "ip6" : "ip", table));
-    }
+  private String listTable(boolean v6, String table) throws IOException {
+    return new NftCommand(commands)
+        .listIfPresent("table %s %s".formatted(v6 ? "ip6" : "ip", table));
+  }
 
-    private void portmap(String verb, Sandbox sandbox) throws IOException {
-        var program = backend == null && !hostHas("iptables") ? NFTABLES : backend;
-        if (program == null) {
-            throw new IOException("the iptables backend of the container runtime is unknown");
-        }
-        var plugin = find("portmap", pluginDirs.stream());
-        var searchPath = Objects.toString(System.getenv("PATH"), "") + ":/usr/sbin:/sbin";
-        boolean nftables = program.equals(NFTABLES);
-        Files.createDirectories(linkDir);
-        for (var name : nftables ? List.<String>of() : List.of("iptables", "ip6tables")) {
-            var iptables = find(program, Stream.of(searchPath.split(":", -1)).map(Path::of));
-            Files.deleteIfExists(linkDir.resolve(name));
-            Files.createSymbolicLink(linkDir.resolve(name), iptables);
-        }
-        var config =
-                Map.of(
-                        "cniVersion",
-                        Objects.toString(sandbox.result().get("cniVersion"), "0.4.0"),
-                        "name",
-                        HostNetworkSettings.NETWORK,
-                        "type",
-                        "portmap",
-                        "backend",
-                        nftables ? NFTABLES : "iptables",
-                        "prevResult",
-                        sandbox.result(),
-                        "runtimeConfig",
-                        Map.of(
-                                "portMappings",
-                                sandbox.mappings().stream().map(PortMapping::fields).toList()));
-        // portmap requires a value for CNI_NETNS, but changes only the host's namespace.
-        var environment =
-                Map.of(
-                        "CNI_COMMAND",
-                        verb,
-                        "CNI_CONTAINERID",
-                        sandbox.id(),
-                        "CNI_NETNS",
-                        "/nonexistent",
-                        "CNI_IFNAME",
-                        "eth0",
-                        "CNI_PATH",
-                        String.valueOf(plugin.getParent()),
-                        "XTABLES_LOCKFILE",
-                        hostRoot.resolve("run/xtables.lock").toString(),
-                        "PATH",
-                        linkDir.toAbsolutePath() + ":" + searchPath);
-        var command = List.of(plugin.toString());
-        var output = commands.attempt(environment, JSON.std.asString(config), command);
-        if (output.exit() != 0) {
-            throw commands.failed(command, output);
-        }
+  private void portmap(String verb, Sandbox sandbox) throws IOException {
+    var program = backend == null && !hostHas("iptables") ? NFTABLES : backend;
+    if (program == null) {
+      throw new IOException("the iptables backend of the container runtime is unknown");
     }
+    var plugin = find("portmap", pluginDirs.stream());
+    var searchPath = Objects.toString(System.getenv("PATH"), "") + ":/usr/sbin:/sbin";
+    boolean nftables = program.equals(NFTABLES);
+    Files.createDirectories(linkDir);
+    for (var name : nftables ? List.<String>of() : List.of("iptables", "ip6tables")) {
+      var iptables = find(program, Stream.of(searchPath.split(":", -1)).map(Path::of));
+      Files.deleteIfExists(linkDir.resolve(name));
+      Files.createSymbolicLink(linkDir.resolve(name), iptables);
+    }
+    var config =
+        Map.of(
+            "cniVersion",
+            Objects.toString(sandbox.result().get("cniVersion"), "0.4.0"),
+            "name",
+            HostNetworkSettings.NETWORK,
+            "type",
+            "portmap",
+            "backend",
+            nftables ? NFTABLES : "iptables",
+            "prevResult",
+            sandbox.result(),
+            "runtimeConfig",
+            Map.of("portMappings", sandbox.mappings().stream().map(PortMapping::fields).toList()));
+    // portmap requires a value for CNI_NETNS, but changes only the host's namespace.
+    var environment =
+        Map.of(
+            "CNI_COMMAND",
+            verb,
+            "CNI_CONTAINERID",
+            sandbox.id(),
+            "CNI_NETNS",
+            "/nonexistent",
+            "CNI_IFNAME",
+            "eth0",
+            "CNI_PATH",
+            String.valueOf(plugin.getParent()),
+            "XTABLES_LOCKFILE",
+            hostRoot.resolve("run/xtables.lock").toString(),
+            "PATH",
+            linkDir.toAbsolutePath() + ":" + searchPath);
+    var command = List.of(plugin.toString());
+    var output = commands.attempt(environment, JSON.std.asString(config), command);
+    if (output.exit() != 0) {
+      throw commands.failed(command, output);
+    }
+  }
 
-    private static Path find(String program, Stream<Path> directories) throws IOException {
-        return directories
-                .map(directory -> directory.resolve(program))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseThrow(() -> new IOException(program + " is not installed"));
-    }
+  private static Path find(String program, Stream<Path> directories) throws IOException {
+    return directories
+        .map(directory -> directory.resolve(program))
+        .filter(Files::isExecutable)
+        .findFirst()
+        .orElseThrow(() -> new IOException(program + " is not installed"));
+  }
 
-    /** Returns the name of the chain in which portmap stores the DNAT rules of a pod sandbox. */
-    private static String chainOf(String sandbox) {
-        try {
-            var name = (HostNetworkSettings.NETWORK + sandbox).getBytes(StandardCharsets.UTF_8);
-            var hash = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-512").digest(name));
-            return (POD_CHAIN_PREFIX + hash).substring(0, CHAIN_NAME_LENGTH);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+  /** Returns the name of the chain in which portmap stores the DNAT rules of a pod sandbox. */
+  private static String chainOf(String sandbox) {
+    try {
+      var name = (HostNetworkSettings.NETWORK + sandbox).getBytes(StandardCharsets.UTF_8);
+      var hash = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-512").digest(name));
+      return (POD_CHAIN_PREFIX + hash).substring(0, CHAIN_NAME_LENGTH);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
     }
+  }
 }

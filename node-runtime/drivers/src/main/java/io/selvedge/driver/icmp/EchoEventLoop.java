@@ -19,85 +19,85 @@ import org.slf4j.LoggerFactory;
  * due, a reply arrives or a task is submitted.
  */
 final class EchoEventLoop {
-    private static final Logger LOG = LoggerFactory.getLogger(EchoEventLoop.class);
+  private static final Logger LOG = LoggerFactory.getLogger(EchoEventLoop.class);
 
-    private static @Nullable EchoEventLoop shared;
+  private static @Nullable EchoEventLoop shared;
 
-    private final Poller poller;
-    private final Thread thread = Thread.ofPlatform().daemon().name("prober").unstarted(this::run);
-    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final List<EchoSession> sessions = new ArrayList<>();
+  private final Poller poller;
+  private final Thread thread = Thread.ofPlatform().daemon().name("prober").unstarted(this::run);
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final List<EchoSession> sessions = new ArrayList<>();
 
-    private EchoEventLoop(Poller poller) {
-        this.poller = poller;
+  private EchoEventLoop(Poller poller) {
+    this.poller = poller;
+  }
+
+  /** Returns the loop, and starts it at the first call. */
+  static synchronized EchoEventLoop shared() {
+    if (shared == null) {
+      try {
+        shared = new EchoEventLoop(new Poller());
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
+      shared.thread.start();
     }
+    return shared;
+  }
 
-    /** Returns the loop, and starts it at the first call. */
-    static synchronized EchoEventLoop shared() {
-        if (shared == null) {
-            try {
-                shared = new EchoEventLoop(new Poller());
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
-            }
-            shared.thread.start();
+  void execute(Runnable task) {
+    tasks.add(task);
+    wake();
+  }
+
+  /** Starts a session, and returns an action that stops it. */
+  Runnable start(EchoSession session) {
+    execute(() -> sessions.add(session));
+    return () -> {
+      session.stop();
+      wake();
+    };
+  }
+
+  private void wake() {
+    if (!Thread.currentThread().equals(thread)) {
+      poller.wake();
+    }
+  }
+
+  private void run() {
+    while (true) {
+      try {
+        for (var task = tasks.poll(); task != null; task = tasks.poll()) {
+          task.run();
         }
-        return shared;
+        sessions.removeIf(EchoSession::releaseIfStopped);
+        advance();
+      } catch (RuntimeException bug) {
+        LOG.error("unexpected exception in the thread that sends probes", bug);
+      }
     }
+  }
 
-    void execute(Runnable task) {
-        tasks.add(task);
-        wake();
+  private void advance() {
+    var descriptors = new int[sessions.size()];
+    long now = System.nanoTime();
+    long nanos = TimeUnit.HOURS.toNanos(1);
+    for (int i = 0; i < descriptors.length; i++) {
+      descriptors[i] = sessions.get(i).descriptor();
+      nanos = Math.min(nanos, sessions.get(i).nanosUntilDue(now));
     }
-
-    /** Starts a session, and returns an action that stops it. */
-    Runnable start(EchoSession session) {
-        execute(() -> sessions.add(session));
-        return () -> {
-            session.stop();
-            wake();
-        };
+    var readable = poller.await((int) Math.ceilDiv(Math.max(0, nanos), 1_000_000), descriptors);
+    for (int i = 0; i < readable.length; i++) {
+      var session = sessions.get(i);
+      try {
+        session.advance(readable[i]);
+      } catch (IOException failed) {
+        session.end(failed);
+      } catch (RuntimeException bug) {
+        LOG.error("unexpected exception in a series of probes", bug);
+        session.end(new IOException("internal error, see the node's log: " + bug, bug));
+      }
     }
-
-    private void wake() {
-        if (!Thread.currentThread().equals(thread)) {
-            poller.wake();
-        }
-    }
-
-    private void run() {
-        while (true) {
-            try {
-                for (var task = tasks.poll(); task != null; task = tasks.poll()) {
-                    task.run();
-                }
-                sessions.removeIf(EchoSession::releaseIfStopped);
-                advance();
-            } catch (RuntimeException bug) {
-                LOG.error("unexpected exception in the thread that sends probes", bug);
-            }
-        }
-    }
-
-    private void advance() {
-        var descriptors = new int[sessions.size()];
-        long now = System.nanoTime();
-        long nanos = TimeUnit.HOURS.toNanos(1);
-        for (int i = 0; i < descriptors.length; i++) {
-            descriptors[i] = sessions.get(i).descriptor();
-            nanos = Math.min(nanos, sessions.get(i).nanosUntilDue(now));
-        }
-        var readable = poller.await((int) Math.ceilDiv(Math.max(0, nanos), 1_000_000), descriptors);
-        for (int i = 0; i < readable.length; i++) {
-            var session = sessions.get(i);
-            try {
-                session.advance(readable[i]);
-            } catch (IOException failed) {
-                session.end(failed);
-            } catch (RuntimeException bug) {
-                LOG.error("unexpected exception in a series of probes", bug);
-                session.end(new IOException("internal error, see the node's log: " + bug, bug));
-            }
-        }
-    }
+  }
 }

@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
  * @param dontFragment whether a request is sent unfragmented, regardless of its route's MTU
  */
 public record EchoRequestFormat(
-        @Nullable IpAddress source, int tos, int payloadBytes, boolean dontFragment) {
-    public static final int MAX_PAYLOAD_BYTES = 1_500;
+    @Nullable IpAddress source, int tos, int payloadBytes, boolean dontFragment) {
+  public static final int MAX_PAYLOAD_BYTES = 1_500;
 
-    /** The payload size of ping(8). */
-    public static final int USUAL_PAYLOAD_BYTES = 56;
+  /** The payload size of ping(8). */
+  public static final int USUAL_PAYLOAD_BYTES = 56;
 
-    public EchoRequestFormat {
-        if (payloadBytes < 0 || payloadBytes > MAX_PAYLOAD_BYTES) {
-            throw new IllegalArgumentException("invalid echo payload size " + payloadBytes);
-        }
+  public EchoRequestFormat {
+    if (payloadBytes < 0 || payloadBytes > MAX_PAYLOAD_BYTES) {
+      throw new IllegalArgumentException("invalid echo payload size " + payloadBytes);
     }
+  }
 
-    /** Returns the format of requests that have the default TOS and may be fragmented. */
-    public static EchoRequestFormat of(@Nullable IpAddress source, int payloadBytes) {
-        return new EchoRequestFormat(source, 0, payloadBytes, false);
-    }
+  /** Returns the format of requests that have the default TOS and may be fragmented. */
+  public static EchoRequestFormat of(@Nullable IpAddress source, int payloadBytes) {
+    return new EchoRequestFormat(source, 0, payloadBytes, false);
+  }
 }

@@ -11,14 +11,13 @@ import io.selvedge.driver.CommandRunner;
  * @param namespace identifies the network namespace from which the requests are sent
  */
 public record SocketPinger(CommandRunner namespace) implements IcmpPinger {
-    @Override
-    public Runnable start(PingSeries series, int delayMillis, EchoListener listener) {
-        return EchoEventLoop.shared()
-                .start(new EchoSession(namespace, series, delayMillis, listener));
-    }
+  @Override
+  public Runnable start(PingSeries series, int delayMillis, EchoListener listener) {
+    return EchoEventLoop.shared().start(new EchoSession(namespace, series, delayMillis, listener));
+  }
 
-    @Override
-    public void execute(Runnable task) {
-        EchoEventLoop.shared().execute(task);
-    }
+  @Override
+  public void execute(Runnable task) {
+    EchoEventLoop.shared().execute(task);
+  }
 }

@@ -14,69 +14,68 @@ import org.jspecify.annotations.Nullable;
  * node where Selvedge is the CNI plugin.
  */
 final class ForeignRouteDetector {
-    private ForeignRouteDetector() {}
+  private ForeignRouteDetector() {}
 
-    /**
-     * Describes the first conflicting rule or route of one address family, or returns null if there
-     * is none.
-     *
-     * @param routes the routes of the main table
-     */
-    static @Nullable Problem firstConflict(
-            PodBridge pods, List<IpObject> rules, List<IpObject> routes, boolean v6) {
-        var clusters =
-                routes.stream()
-                        .filter(route -> isManaged(route) && route.is("type", "unreachable"))
-                        .map(route -> route.cidr("dst", v6))
-                        .toList();
-        var podCidrs = List.copyOf(pods.podCidrs());
-        // Routes to the pod gateway addresses are not conflicts. The node also assigns these
-        // addresses to its own device, and the kernel adds a route for each IPv6 address.
-        var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
-        var ip = v6 ? "ip -6" : "ip";
-        var jumps = new ForeignRuleBypassPlanner(rules, v6);
-        var byRule =
-                rules.stream()
-                        .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
-                        .filter(rule ->
-                                matchesSubset(rule, "dst", clusters, v6)
-                                        || matchesSubset(rule, "src", podCidrs, v6))
-                        .map(rule ->
-                                Problem.error(
-                                        "a foreign routing rule takes precedence over Selvedge's rules for some pods",
-                                        "inspect it with '%s rule show priority %d'"
-                                                .formatted(ip, rule.number("priority"))));
-        var byRoute =
-                routes.stream()
-                        .filter(route ->
-                                !isManaged(route)
-                                        && !route.is("dev", pods.name())
-                                        && matchesSubset(route, "dst", podCidrs, v6))
-                        .filter(route -> !gateways.contains(route.cidr("dst", v6)))
-                        .map(route ->
-                                Problem.error(
-                                        "a foreign route diverts packets for this node's pods",
-                                        "remove it with '%s route del %s'"
-                                                .formatted(ip, route.text("dst"))));
-        return Stream.concat(byRule, byRoute).findFirst().orElse(null);
-    }
+  /**
+   * Describes the first conflicting rule or route of one address family, or returns null if there
+   * is none.
+   *
+   * @param routes the routes of the main table
+   */
+  static @Nullable Problem firstConflict(
+      PodBridge pods, List<IpObject> rules, List<IpObject> routes, boolean v6) {
+    var clusters =
+        routes.stream()
+            .filter(route -> isManaged(route) && route.is("type", "unreachable"))
+            .map(route -> route.cidr("dst", v6))
+            .toList();
+    var podCidrs = List.copyOf(pods.podCidrs());
+    // Routes to the pod gateway addresses are not conflicts. The node also assigns these
+    // addresses to its own device, and the kernel adds a route for each IPv6 address.
+    var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
+    var ip = v6 ? "ip -6" : "ip";
+    var jumps = new ForeignRuleBypassPlanner(rules, v6);
+    var byRule =
+        rules.stream()
+            .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
+            .filter(rule ->
+                matchesSubset(rule, "dst", clusters, v6)
+                    || matchesSubset(rule, "src", podCidrs, v6))
+            .map(rule ->
+                Problem.error(
+                    "a foreign routing rule takes precedence over Selvedge's rules for some pods",
+                    "inspect it with '%s rule show priority %d'"
+                        .formatted(ip, rule.number("priority"))));
+    var byRoute =
+        routes.stream()
+            .filter(route ->
+                !isManaged(route)
+                    && !route.is("dev", pods.name())
+                    && matchesSubset(route, "dst", podCidrs, v6))
+            .filter(route -> !gateways.contains(route.cidr("dst", v6)))
+            .map(route ->
+                Problem.error(
+                    "a foreign route diverts packets for this node's pods",
+                    "remove it with '%s route del %s'".formatted(ip, route.text("dst"))));
+    return Stream.concat(byRule, byRoute).findFirst().orElse(null);
+  }
 
-    private static boolean isManaged(IpObject entry) {
-        return entry.is("protocol", Integer.toString(IpBatch.PROTOCOL));
-    }
+  private static boolean isManaged(IpObject entry) {
+    return entry.is("protocol", Integer.toString(IpBatch.PROTOCOL));
+  }
 
-    /**
-     * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry
-     * that matches a whole prefix need not be reported here, because it also diverts the health
-     * probes, whose failure reveals the problem.
-     */
-    private static boolean matchesSubset(
-            IpObject entry, String side, List<Cidr> prefixes, boolean v6) {
-        var value = entry.text(side);
-        if (value.isEmpty() || value.equals("all")) {
-            return false;
-        }
-        var part = entry.cidr(side, v6);
-        return prefixes.stream().anyMatch(prefix -> prefix.contains(part) && !prefix.equals(part));
+  /**
+   * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry
+   * that matches a whole prefix need not be reported here, because it also diverts the health
+   * probes, whose failure reveals the problem.
+   */
+  private static boolean matchesSubset(
+      IpObject entry, String side, List<Cidr> prefixes, boolean v6) {
+    var value = entry.text(side);
+    if (value.isEmpty() || value.equals("all")) {
+      return false;
     }
+    var part = entry.cidr(side, v6);
+    return prefixes.stream().anyMatch(prefix -> prefix.contains(part) && !prefix.equals(part));
+  }
 }

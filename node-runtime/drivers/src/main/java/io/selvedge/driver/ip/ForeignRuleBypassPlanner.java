@@ -24,115 +24,110 @@ import java.util.stream.Stream;
  * @param rules the output of {@code ip -j -d rule show} for one address family
  */
 record ForeignRuleBypassPlanner(List<IpObject> rules, boolean v6) {
-    private record Jump(Cidr to, long priority, long target) {
-        String ruleSpec() {
-            return "to %s goto %d priority %d".formatted(to, target, priority) + IpBatch.OWNER;
-        }
+  private record Jump(Cidr to, long priority, long target) {
+    String ruleSpec() {
+      return "to %s goto %d priority %d".formatted(to, target, priority) + IpBatch.OWNER;
     }
+  }
 
-    /**
-     * Returns one {@link IpResource.ForeignRuleBypass} for each fabric prefix that has exactly the
-     * {@code goto} routing rules that it needs to bypass other programs' rules. A prefix with a
-     * missing or outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is
-     * no longer planned but still has a goto rule is included, so that reconciliation deletes the
-     * rule.
-     */
-    Stream<IpResource> precedences() {
-        var protectedPrefixes = protectedPrefixes();
-        var prefixes = new TreeSet<>(protectedPrefixes);
-        current().forEach(jump -> prefixes.add(jump.to()));
-        var incorrect =
-                Stream.concat(missing(), obsolete()).map(Jump::to).collect(Collectors.toSet());
-        return prefixes.stream()
-                .filter(to -> !protectedPrefixes.contains(to) || !incorrect.contains(to))
-                .map(IpResource.ForeignRuleBypass::new);
-    }
+  /**
+   * Returns one {@link IpResource.ForeignRuleBypass} for each fabric prefix that has exactly the
+   * {@code goto} routing rules that it needs to bypass other programs' rules. A prefix with a
+   * missing or outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is
+   * no longer planned but still has a goto rule is included, so that reconciliation deletes the
+   * rule.
+   */
+  Stream<IpResource> precedences() {
+    var protectedPrefixes = protectedPrefixes();
+    var prefixes = new TreeSet<>(protectedPrefixes);
+    current().forEach(jump -> prefixes.add(jump.to()));
+    var incorrect = Stream.concat(missing(), obsolete()).map(Jump::to).collect(Collectors.toSet());
+    return prefixes.stream()
+        .filter(to -> !protectedPrefixes.contains(to) || !incorrect.contains(to))
+        .map(IpResource.ForeignRuleBypass::new);
+  }
 
-    /**
-     * Returns the {@code ip -batch} lines that add missing goto rules and delete obsolete goto
-     * rules.
-     */
-    List<String> lines() {
-        return Stream.concat(
-                        missing().map(jump -> "rule add " + jump.ruleSpec()),
-                        obsolete().map(jump -> "rule del " + jump.ruleSpec()))
-                .toList();
-    }
+  /**
+   * Returns the {@code ip -batch} lines that add missing goto rules and delete obsolete goto rules.
+   */
+  List<String> lines() {
+    return Stream.concat(
+            missing().map(jump -> "rule add " + jump.ruleSpec()),
+            obsolete().map(jump -> "rule del " + jump.ruleSpec()))
+        .toList();
+  }
 
-    /**
-     * Returns whether another program's routing rule can divert packets for the fabric. That is the
-     * case if it comes before Selvedge's rule for the tunnel routes and no {@code goto} rule skips
-     * it.
-     */
-    boolean isReached(IpObject rule) {
-        long priority = rule.number("priority");
-        return priority < HostNetworkSettings.PATH_PRIORITY
-                && (priority >= HostNetworkSettings.FIRST_PRIORITY
-                        || current().stream().noneMatch(jump -> jump.priority() < priority));
-    }
+  /**
+   * Returns whether another program's routing rule can divert packets for the fabric. That is the
+   * case if it comes before Selvedge's rule for the tunnel routes and no {@code goto} rule skips
+   * it.
+   */
+  boolean isReached(IpObject rule) {
+    long priority = rule.number("priority");
+    return priority < HostNetworkSettings.PATH_PRIORITY
+        && (priority >= HostNetworkSettings.FIRST_PRIORITY
+            || current().stream().noneMatch(jump -> jump.priority() < priority));
+  }
 
-    private Stream<Jump> missing() {
-        return desired().stream().filter(Predicate.not(current()::contains));
-    }
+  private Stream<Jump> missing() {
+    return desired().stream().filter(Predicate.not(current()::contains));
+  }
 
-    private Stream<Jump> obsolete() {
-        return current().stream().filter(Predicate.not(desired()::contains));
-    }
+  private Stream<Jump> obsolete() {
+    return current().stream().filter(Predicate.not(desired()::contains));
+  }
 
-    /**
-     * Returns the goto rules that should exist. Returns none if they would skip the kernel's rule
-     * for local addresses, which some programs move to a later priority.
-     */
-    private List<Jump> desired() {
-        var protectedPrefixes = protectedPrefixes();
-        var foreignRules =
-                rules.stream()
-                        .filter(rule ->
-                                !IpJsonParser.isManagedRule(rule)
-                                        && rule.number("priority") > 1
-                                        && rule.number("priority")
-                                                < HostNetworkSettings.FIRST_PRIORITY
-                                        && mayMatch(rule, protectedPrefixes))
-                        .toList();
-        if (foreignRules.isEmpty()
-                || foreignRules.stream().anyMatch(rule -> rule.is("table", "local"))) {
-            return List.of();
-        }
-        long before = foreignRules.getFirst().number("priority") - 1;
-        long target =
-                managedRules()
-                        .mapToLong(rule -> rule.number("priority"))
-                        .filter(priority -> priority >= HostNetworkSettings.FIRST_PRIORITY)
-                        .min()
-                        .orElse(HostNetworkSettings.LAST_PRIORITY);
-        return protectedPrefixes.stream().map(to -> new Jump(to, before, target)).toList();
+  /**
+   * Returns the goto rules that should exist. Returns none if they would skip the kernel's rule for
+   * local addresses, which some programs move to a later priority.
+   */
+  private List<Jump> desired() {
+    var protectedPrefixes = protectedPrefixes();
+    var foreignRules =
+        rules.stream()
+            .filter(rule ->
+                !IpJsonParser.isManagedRule(rule)
+                    && rule.number("priority") > 1
+                    && rule.number("priority") < HostNetworkSettings.FIRST_PRIORITY
+                    && mayMatch(rule, protectedPrefixes))
+            .toList();
+    if (foreignRules.isEmpty()
+        || foreignRules.stream().anyMatch(rule -> rule.is("table", "local"))) {
+      return List.of();
     }
+    long before = foreignRules.getFirst().number("priority") - 1;
+    long target =
+        managedRules()
+            .mapToLong(rule -> rule.number("priority"))
+            .filter(priority -> priority >= HostNetworkSettings.FIRST_PRIORITY)
+            .min()
+            .orElse(HostNetworkSettings.LAST_PRIORITY);
+    return protectedPrefixes.stream().map(to -> new Jump(to, before, target)).toList();
+  }
 
-    private boolean mayMatch(IpObject rule, Set<Cidr> prefixes) {
-        return !rule.has("dst")
-                || rule.has("not")
-                || prefixes.stream().anyMatch(to(rule)::overlaps);
-    }
+  private boolean mayMatch(IpObject rule, Set<Cidr> prefixes) {
+    return !rule.has("dst") || rule.has("not") || prefixes.stream().anyMatch(to(rule)::overlaps);
+  }
 
-    private List<Jump> current() {
-        return managedRules()
-                .filter(rule -> rule.has("goto"))
-                .map(rule -> new Jump(to(rule), rule.number("priority"), rule.number("goto")))
-                .toList();
-    }
+  private List<Jump> current() {
+    return managedRules()
+        .filter(rule -> rule.has("goto"))
+        .map(rule -> new Jump(to(rule), rule.number("priority"), rule.number("goto")))
+        .toList();
+  }
 
-    private Set<Cidr> protectedPrefixes() {
-        return managedRules()
-                .filter(rule -> rule.number("priority") == HostNetworkSettings.LAST_PRIORITY)
-                .map(this::to)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
+  private Set<Cidr> protectedPrefixes() {
+    return managedRules()
+        .filter(rule -> rule.number("priority") == HostNetworkSettings.LAST_PRIORITY)
+        .map(this::to)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
 
-    private Stream<IpObject> managedRules() {
-        return rules.stream().filter(IpJsonParser::isManagedRule);
-    }
+  private Stream<IpObject> managedRules() {
+    return rules.stream().filter(IpJsonParser::isManagedRule);
+  }
 
-    private Cidr to(IpObject rule) {
-        return rule.cidr("dst", v6);
-    }
+  private Cidr to(IpObject rule) {
+    return rule.cidr("dst", v6);
+  }
 }

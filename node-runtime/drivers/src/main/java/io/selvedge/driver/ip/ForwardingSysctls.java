@@ -14,29 +14,30 @@ import java.util.stream.Stream;
  * host.
  */
 final class ForwardingSysctls {
-    private ForwardingSysctls() {}
+  private ForwardingSysctls() {}
 
-    /** Returns the required sysctl values for a device, keyed by sysctl name. */
-    static SequencedMap<String, String> settings(String device) {
-        var settings = new LinkedHashMap<String, String>();
-        settings.put("net.ipv4.conf." + device + ".forwarding", "1");
-        settings.put("net.ipv4.conf." + device + ".rp_filter", "0");
-        return settings;
-    }
+  /** Returns the required sysctl values for a device, keyed by sysctl name. */
+  static SequencedMap<String, String> settings(String device) {
+    var settings = new LinkedHashMap<String, String>();
+    settings.put("net.ipv4.conf." + device + ".forwarding", "1");
+    settings.put("net.ipv4.conf." + device + ".rp_filter", "0");
+    return settings;
+  }
 
-    /**
-     * Returns the devices whose sysctls all have the values that forwarding requires. A sysctl that
-     * does not exist, for example because its device has not been created yet, is assumed to have
-     * the required value.
-     */
-    static Stream<DeviceForwarding> enabledDevices(
-            SortedSet<String> devices, Map<String, String> values) {
-        return devices.stream()
-                .filter(device ->
-                        settings(device).entrySet().stream()
-                                .allMatch(required ->
-                                        values.getOrDefault(required.getKey(), required.getValue())
-                                                .equals(required.getValue())))
-                .map(DeviceForwarding::new);
-    }
+  /**
+   * Returns the devices whose sysctls all have the values that forwarding requires. A sysctl that
+   * does not exist, for example because its device has not been created yet, is assumed to have the
+   * required value.
+   */
+  static Stream<DeviceForwarding> enabledDevices(
+      SortedSet<String> devices, Map<String, String> values) {
+    return devices.stream()
+        .filter(device ->
+            settings(device).entrySet().stream()
+                .allMatch(required ->
+                    values
+                        .getOrDefault(required.getKey(), required.getValue())
+                        .equals(required.getValue())))
+        .map(DeviceForwarding::new);
+  }
 }

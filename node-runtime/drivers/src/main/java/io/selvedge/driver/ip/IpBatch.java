@@ -27,173 +27,171 @@ import java.util.stream.Collectors;
  * @param sysctls the sysctl assignments, as {@code name=value}
  */
 record IpBatch(
-        List<String> devices,
-        List<String> first,
-        List<String> rules4,
-        List<String> rules6,
-        List<String> last,
-        List<String> overlay,
-        List<String> sysctls) {
-    /** The routing protocol number that marks kernel routes and rules as managed by Selvedge. */
-    static final int PROTOCOL = 83;
+    List<String> devices,
+    List<String> first,
+    List<String> rules4,
+    List<String> rules6,
+    List<String> last,
+    List<String> overlay,
+    List<String> sysctls) {
+  /** The routing protocol number that marks kernel routes and rules as managed by Selvedge. */
+  static final int PROTOCOL = 83;
 
-    /** The argument that marks a route or rule with {@link #PROTOCOL}. */
-    static final String OWNER = " protocol " + PROTOCOL;
+  /** The argument that marks a route or rule with {@link #PROTOCOL}. */
+  static final String OWNER = " protocol " + PROTOCOL;
 
-    /** The interface alias that marks a device as managed by Selvedge. */
-    static final String ALIAS = "selvedge";
+  /** The interface alias that marks a device as managed by Selvedge. */
+  static final String ALIAS = "selvedge";
 
-    /**
-     * Builds the batch for a diff. A bridge or route that an addition replaces is not deleted.
-     *
-     * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge
-     *     name
-     */
-    static IpBatch of(HostResourceDiff<IpResource> diff, Map<String, List<String>> bridges) {
-        var batch =
-                new IpBatch(
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>());
-        diff.added(IpResource.class).stream()
-                .sorted(Comparator.comparingInt(IpBatch::creationOrder))
-                .forEach(resource -> batch.add(resource, bridges));
-        var replacedRoutes =
-                diff.added(Route.class).stream()
-                        .filter(route -> route.table() != IpResource.MAIN_TABLE)
-                        .map(Route::identity)
-                        .collect(Collectors.toSet());
-        boolean replacesBridge = !diff.added(IpResource.PodBridge.class).isEmpty();
-        diff.removed(IpResource.class).stream()
-                .sorted(Comparator.comparingInt(IpBatch::creationOrder).reversed())
-                .forEach(resource -> {
-                    switch (resource) {
-                        case Route route when replacedRoutes.contains(route.identity()) -> {}
-                        case IpResource.PodBridge _ when replacesBridge -> {}
-                        case IpResource.PodBridge(var name, _) when handsOverToOtherCni(diff) ->
-                                batch.first.add("link set dev " + name + " alias \"\"");
-                        default -> batch.remove(resource);
-                    }
-                });
-        return batch;
-    }
+  /**
+   * Builds the batch for a diff. A bridge or route that an addition replaces is not deleted.
+   *
+   * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge
+   *     name
+   */
+  static IpBatch of(HostResourceDiff<IpResource> diff, Map<String, List<String>> bridges) {
+    var batch =
+        new IpBatch(
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>());
+    diff.added(IpResource.class).stream()
+        .sorted(Comparator.comparingInt(IpBatch::creationOrder))
+        .forEach(resource -> batch.add(resource, bridges));
+    var replacedRoutes =
+        diff.added(Route.class).stream()
+            .filter(route -> route.table() != IpResource.MAIN_TABLE)
+            .map(Route::identity)
+            .collect(Collectors.toSet());
+    boolean replacesBridge = !diff.added(IpResource.PodBridge.class).isEmpty();
+    diff.removed(IpResource.class).stream()
+        .sorted(Comparator.comparingInt(IpBatch::creationOrder).reversed())
+        .forEach(resource -> {
+          switch (resource) {
+            case Route route when replacedRoutes.contains(route.identity()) -> {}
+            case IpResource.PodBridge _ when replacesBridge -> {}
+            case IpResource.PodBridge(var name, _) when handsOverToOtherCni(diff) ->
+                batch.first.add("link set dev " + name + " alias \"\"");
+            default -> batch.remove(resource);
+          }
+        });
+    return batch;
+  }
 
-    /**
-     * Returns whether the diff hands the pods over to another CNI plugin, in which case the
-     * addresses of the pod bridge must stay.
-     */
-    private static boolean handsOverToOtherCni(HostResourceDiff<IpResource> diff) {
-        return diff.added(Rule.class).stream()
-                .anyMatch(rule -> rule.table() == HostNetworkSettings.EDGE_TABLE);
-    }
+  /**
+   * Returns whether the diff hands the pods over to another CNI plugin, in which case the addresses
+   * of the pod bridge must stay.
+   */
+  private static boolean handsOverToOtherCni(HostResourceDiff<IpResource> diff) {
+    return diff.added(Rule.class).stream()
+        .anyMatch(rule -> rule.table() == HostNetworkSettings.EDGE_TABLE);
+  }
 
-    private static int creationOrder(IpResource resource) {
-        return switch (resource) {
-            case Route route -> route.failsClosed() ? 0 : 3;
-            case IpResource.FabricDevice _, IpResource.OverlayDevice _ -> 1;
-            case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbeNetns _ -> 2;
-            case Rule _,
-                    IpResource.ForeignRuleBypass _,
-                    IpResource.DeviceForwarding _,
-                    IpResource.Sysctl _ ->
-                    4;
-        };
-    }
+  private static int creationOrder(IpResource resource) {
+    return switch (resource) {
+      case Route route -> route.failsClosed() ? 0 : 3;
+      case IpResource.FabricDevice _, IpResource.OverlayDevice _ -> 1;
+      case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbeNetns _ -> 2;
+      case Rule _,
+          IpResource.ForeignRuleBypass _,
+          IpResource.DeviceForwarding _,
+          IpResource.Sysctl _ ->
+          4;
+    };
+  }
 
-    private void add(IpResource resource, Map<String, List<String>> bridges) {
-        switch (resource) {
-            case IpResource.FabricDevice(var name) -> {
-                if (!bridges.containsKey(name)) {
-                    devices.add("link add dev " + name + " type bridge");
-                }
-                first.add("link set dev " + name + " alias " + ALIAS + " up");
-            }
-            case IpResource.Address(var address, var device) -> {
-                // A link-local address gets host scope, so that it answers requests but is never
-                // chosen as a source address.
-                var flags = address.isV6() ? " nodad" : address.isRoutable() ? "" : " scope host";
-                first.add("address add " + address.asCidr() + " dev " + device + flags);
-            }
-            case IpResource.PodBridge(var name, var podCidrs) -> {
-                if (!bridges.containsKey(name)) {
-                    devices.add(
-                            "link add dev %s address %s type bridge"
-                                    .formatted(name, mac(podCidrs.first().gateway())));
-                }
-                var gateways =
-                        podCidrs.stream()
-                                .map(cidr -> "%s/%d".formatted(cidr.gateway(), cidr.length()))
-                                .toList();
-                // Leave the gateway addresses in place, because deleting an address also deletes
-                // the route to its pods.
-                bridges.getOrDefault(name, List.of()).stream()
-                        .filter(address -> !gateways.contains(address))
-                        .forEach(address ->
-                                first.add("address del %s dev %s".formatted(address, name)));
-                for (var address : gateways) {
-                    var nodad = address.contains(":") ? " nodad" : "";
-                    first.add("address replace %s dev %s%s".formatted(address, name, nodad));
-                }
-                first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
-            }
-            // These need more than one batch line; see ProbePodNamespace and
-            // ForeignRuleBypassPlanner.
-            case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
-            case Rule rule -> changeRule("add", rule);
-            case Route route -> addRoute(route);
-            // IpDriver creates the device separately, to explain a failure.
-            case IpResource.OverlayDevice _ -> {}
-            case IpResource.DeviceForwarding(var device) ->
-                    ForwardingSysctls.settings(device)
-                            .forEach((name, value) -> sysctls.add(name + "=" + value));
-            case IpResource.Sysctl(var name, var value) -> sysctls.add(name + "=" + value);
+  private void add(IpResource resource, Map<String, List<String>> bridges) {
+    switch (resource) {
+      case IpResource.FabricDevice(var name) -> {
+        if (!bridges.containsKey(name)) {
+          devices.add("link add dev " + name + " type bridge");
         }
-    }
-
-    private void remove(IpResource resource) {
-        switch (resource) {
-            case IpResource.FabricDevice(var name) -> last.add("link del dev " + name);
-            case IpResource.Address(var address, var device) ->
-                    last.add("address del " + address.asCidr() + " dev " + device);
-            // When a node loses its pod CIDR, its pods still exist, so flush the addresses but do
-            // not delete the bridge.
-            case IpResource.PodBridge(var name, _) ->
-                    last.add("address flush dev " + name + " scope global");
-            case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
-            case Rule rule -> changeRule("del", rule);
-            case Route route -> last.add("route del " + route.selector() + OWNER);
-            case IpResource.OverlayDevice device -> last.add("link del dev " + device.name());
-            // A sysctl always has a value, so it can be overwritten but not removed.
-            case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> {}
+        first.add("link set dev " + name + " alias " + ALIAS + " up");
+      }
+      case IpResource.Address(var address, var device) -> {
+        // A link-local address gets host scope, so that it answers requests but is never
+        // chosen as a source address.
+        var flags = address.isV6() ? " nodad" : address.isRoutable() ? "" : " scope host";
+        first.add("address add " + address.asCidr() + " dev " + device + flags);
+      }
+      case IpResource.PodBridge(var name, var podCidrs) -> {
+        if (!bridges.containsKey(name)) {
+          devices.add(
+              "link add dev %s address %s type bridge"
+                  .formatted(name, mac(podCidrs.first().gateway())));
         }
-    }
-
-    /**
-     * Derives a stable, locally administered MAC address for the pod bridge from its gateway
-     * address. Without a fixed address, the bridge uses the MAC address of one of its ports and
-     * changes it when that pod exits, which the other pods notice only after a delay.
-     */
-    private static String mac(IpAddress gateway) {
-        var bytes = gateway.bytes().toArray();
-        return "02:53:"
-                + HexFormat.ofDelimiter(":").formatHex(bytes, bytes.length - 4, bytes.length);
-    }
-
-    private void addRoute(Route route) {
-        if (route.table() == IpResource.MAIN_TABLE) {
-            // Other programs share the main table, so a conflict must fail instead of replacing.
-            first.add("route add " + route.arguments() + OWNER);
-        } else {
-            (route.encapsulation() == null ? last : overlay)
-                    .add("route replace " + route.arguments() + OWNER);
+        var gateways =
+            podCidrs.stream()
+                .map(cidr -> "%s/%d".formatted(cidr.gateway(), cidr.length()))
+                .toList();
+        // Leave the gateway addresses in place, because deleting an address also deletes
+        // the route to its pods.
+        bridges.getOrDefault(name, List.of()).stream()
+            .filter(address -> !gateways.contains(address))
+            .forEach(address -> first.add("address del %s dev %s".formatted(address, name)));
+        for (var address : gateways) {
+          var nodad = address.contains(":") ? " nodad" : "";
+          first.add("address replace %s dev %s%s".formatted(address, name, nodad));
         }
+        first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
+      }
+      // These need more than one batch line; see ProbePodNamespace and
+      // ForeignRuleBypassPlanner.
+      case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
+      case Rule rule -> changeRule("add", rule);
+      case Route route -> addRoute(route);
+      // IpDriver creates the device separately, to explain a failure.
+      case IpResource.OverlayDevice _ -> {}
+      case IpResource.DeviceForwarding(var device) ->
+          ForwardingSysctls.settings(device)
+              .forEach((name, value) -> sysctls.add(name + "=" + value));
+      case IpResource.Sysctl(var name, var value) -> sysctls.add(name + "=" + value);
     }
+  }
 
-    private void changeRule(String verb, Rule rule) {
-        (rule.v6() ? rules6 : rules4).add("rule " + verb + rule.arguments() + OWNER);
+  private void remove(IpResource resource) {
+    switch (resource) {
+      case IpResource.FabricDevice(var name) -> last.add("link del dev " + name);
+      case IpResource.Address(var address, var device) ->
+          last.add("address del " + address.asCidr() + " dev " + device);
+      // When a node loses its pod CIDR, its pods still exist, so flush the addresses but do
+      // not delete the bridge.
+      case IpResource.PodBridge(var name, _) ->
+          last.add("address flush dev " + name + " scope global");
+      case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
+      case Rule rule -> changeRule("del", rule);
+      case Route route -> last.add("route del " + route.selector() + OWNER);
+      case IpResource.OverlayDevice device -> last.add("link del dev " + device.name());
+      // A sysctl always has a value, so it can be overwritten but not removed.
+      case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> {}
     }
+  }
+
+  /**
+   * Derives a stable, locally administered MAC address for the pod bridge from its gateway address.
+   * Without a fixed address, the bridge uses the MAC address of one of its ports and changes it
+   * when that pod exits, which the other pods notice only after a delay.
+   */
+  private static String mac(IpAddress gateway) {
+    var bytes = gateway.bytes().toArray();
+    return "02:53:" + HexFormat.ofDelimiter(":").formatHex(bytes, bytes.length - 4, bytes.length);
+  }
+
+  private void addRoute(Route route) {
+    if (route.table() == IpResource.MAIN_TABLE) {
+      // Other programs share the main table, so a conflict must fail instead of replacing.
+      first.add("route add " + route.arguments() + OWNER);
+    } else {
+      (route.encapsulation() == null ? last : overlay)
+          .add("route replace " + route.arguments() + OWNER);
+    }
+  }
+
+  private void changeRule(String verb, Rule rule) {
+    (rule.v6() ? rules6 : rules4).add("rule " + verb + rule.arguments() + OWNER);
+  }
 }

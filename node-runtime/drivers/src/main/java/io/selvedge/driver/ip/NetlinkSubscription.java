@@ -10,48 +10,48 @@ import org.jspecify.annotations.Nullable;
 
 /** One netlink socket that receives events, and a count of its datagrams. Thread-safe. */
 final class NetlinkSubscription {
-    private final Predicate<ByteBuffer> isCounted;
-    private @Nullable Netlink socket;
-    private long revision;
+  private final Predicate<ByteBuffer> isCounted;
+  private @Nullable Netlink socket;
+  private long revision;
 
-    /** Whether events were lost since the socket was last empty. */
-    private boolean overflowed;
+  /** Whether events were lost since the socket was last empty. */
+  private boolean overflowed;
 
-    /** Creates a subscription whose revision may ignore the datagrams that fail a test. */
-    NetlinkSubscription(Predicate<ByteBuffer> isCounted) {
-        this.isCounted = isCounted;
-    }
+  /** Creates a subscription whose revision may ignore the datagrams that fail a test. */
+  NetlinkSubscription(Predicate<ByteBuffer> isCounted) {
+    this.isCounted = isCounted;
+  }
 
-    synchronized void attach(@Nullable Netlink opened) {
-        socket = opened;
-        revision++;
-    }
+  synchronized void attach(@Nullable Netlink opened) {
+    socket = opened;
+    revision++;
+  }
 
-    /** Returns a number that differs from all earlier results if an event has been sent since. */
-    synchronized long revision() {
-        return socket == null || overflowed || socket.hasNext() ? ++revision : revision;
-    }
+  /** Returns a number that differs from all earlier results if an event has been sent since. */
+  synchronized long revision() {
+    return socket == null || overflowed || socket.hasNext() ? ++revision : revision;
+  }
 
-    /** Reads a datagram from a readable socket. Returns null if events were lost. */
-    synchronized @Nullable ByteBuffer next() {
-        var datagram = Objects.requireNonNull(socket).next();
-        revision += datagram == null || isCounted.test(datagram) ? 1 : 0;
-        overflowed |= datagram == null;
-        return datagram;
-    }
+  /** Reads a datagram from a readable socket. Returns null if events were lost. */
+  synchronized @Nullable ByteBuffer next() {
+    var datagram = Objects.requireNonNull(socket).next();
+    revision += datagram == null || isCounted.test(datagram) ? 1 : 0;
+    overflowed |= datagram == null;
+    return datagram;
+  }
 
-    synchronized boolean hasOverflowed() {
-        return overflowed;
-    }
+  synchronized boolean hasOverflowed() {
+    return overflowed;
+  }
 
-    /**
-     * Ends an overflow, and returns whether there was one. Call this when the socket is empty,
-     * because the kernel drops events without a further error until then.
-     */
-    synchronized boolean endOverflow() {
-        boolean ended = overflowed;
-        revision += ended ? 1 : 0;
-        overflowed = false;
-        return ended;
-    }
+  /**
+   * Ends an overflow, and returns whether there was one. Call this when the socket is empty,
+   * because the kernel drops events without a further error until then.
+   */
+  synchronized boolean endOverflow() {
+    boolean ended = overflowed;
+    revision += ended ? 1 : 0;
+    overflowed = false;
+    return ended;
+  }
 }

@@ -19,79 +19,77 @@ import java.util.function.LongSupplier;
  * results rather than with the plan.
  */
 public final class PathRouteDriver implements Driver<IpResource> {
-    private final CommandRunner commands;
-    private final KernelReadCache<List<IpResource>> routes;
-    private int routeCount;
+  private final CommandRunner commands;
+  private final KernelReadCache<List<IpResource>> routes;
+  private int routeCount;
 
-    /** Creates a driver that lists the routes every time. */
-    public PathRouteDriver(CommandRunner commands) {
-        this(commands, KernelReadCache.UNMONITORED);
-    }
+  /** Creates a driver that lists the routes every time. */
+  public PathRouteDriver(CommandRunner commands) {
+    this(commands, KernelReadCache.UNMONITORED);
+  }
 
-    /**
-     * Creates a driver that lists the routes when a {@link KernelMonitor#routingRevision} changes.
-     */
-    public PathRouteDriver(CommandRunner commands, LongSupplier revision) {
-        this.commands = commands;
-        this.routes = new KernelReadCache<>(revision, () -> routeCount);
-    }
+  /**
+   * Creates a driver that lists the routes when a {@link KernelMonitor#routingRevision} changes.
+   */
+  public PathRouteDriver(CommandRunner commands, LongSupplier revision) {
+    this.commands = commands;
+    this.routes = new KernelReadCache<>(revision, () -> routeCount);
+  }
 
-    @Override
-    public String name() {
-        return "ip";
-    }
+  @Override
+  public String name() {
+    return "ip";
+  }
 
-    @Override
-    public List<IpResource> observe() throws IOException {
-        return routes.get(this::list);
-    }
+  @Override
+  public List<IpResource> observe() throws IOException {
+    return routes.get(this::list);
+  }
 
-    private List<IpResource> list() throws IOException {
-        var protocol = Integer.toString(IpBatch.PROTOCOL);
-        var listed =
-                commands.run(
-                        "", "ip", "-j", "-d", "route", "show", "table", "all", "proto", protocol);
-        var all = IpJsonParser.objects(listed);
-        routeCount = all.size();
-        return IpJsonParser.routes(all)
-                .filter(route ->
-                        route.table() == HostNetworkSettings.PATH_TABLE
-                                || route.table() == HostNetworkSettings.PROBE_TABLE)
-                .map(IpResource.class::cast)
-                .toList();
-    }
+  private List<IpResource> list() throws IOException {
+    var protocol = Integer.toString(IpBatch.PROTOCOL);
+    var listed =
+        commands.run("", "ip", "-j", "-d", "route", "show", "table", "all", "proto", protocol);
+    var all = IpJsonParser.objects(listed);
+    routeCount = all.size();
+    return IpJsonParser.routes(all)
+        .filter(route ->
+            route.table() == HostNetworkSettings.PATH_TABLE
+                || route.table() == HostNetworkSettings.PROBE_TABLE)
+        .map(IpResource.class::cast)
+        .toList();
+  }
 
-    @Override
-    public void apply(HostResourceDiff<IpResource> diff) throws IOException {
-        var before = observe();
-        routes.clear();
-        var batch = IpBatch.of(diff, Map.of());
-        if (!batch.last().isEmpty()) {
-            commands.run(String.join("\n", batch.last()) + "\n", "ip", "-force", "-batch", "-");
-        }
-        if (!batch.overlay().isEmpty()) {
-            addOverlayRoutes(batch.overlay());
-        } else {
-            routes.set(diff.appliedTo(before));
-        }
+  @Override
+  public void apply(HostResourceDiff<IpResource> diff) throws IOException {
+    var before = observe();
+    routes.clear();
+    var batch = IpBatch.of(diff, Map.of());
+    if (!batch.last().isEmpty()) {
+      commands.run(String.join("\n", batch.last()) + "\n", "ip", "-force", "-batch", "-");
     }
+    if (!batch.overlay().isEmpty()) {
+      addOverlayRoutes(batch.overlay());
+    } else {
+      routes.set(diff.appliedTo(before));
+    }
+  }
 
-    /**
-     * Adds routes into the overlay. A missing or stopped device is not an error here, because
-     * {@link IpDriver} repairs or reports it, and the paths within the cluster must keep working.
-     */
-    private void addOverlayRoutes(List<String> lines) throws IOException {
-        var command = List.of("ip", "-force", "-batch", "-");
-        var output = commands.attempt(String.join("\n", lines) + "\n", command);
-        if (output.exit() != 0 && isOverlayUp()) {
-            throw commands.failed(command, output);
-        }
+  /**
+   * Adds routes into the overlay. A missing or stopped device is not an error here, because {@link
+   * IpDriver} repairs or reports it, and the paths within the cluster must keep working.
+   */
+  private void addOverlayRoutes(List<String> lines) throws IOException {
+    var command = List.of("ip", "-force", "-batch", "-");
+    var output = commands.attempt(String.join("\n", lines) + "\n", command);
+    if (output.exit() != 0 && isOverlayUp()) {
+      throw commands.failed(command, output);
     }
+  }
 
-    private boolean isOverlayUp() throws IOException {
-        var output =
-                commands.attempt("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
-        return output.exit() == 0
-                && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
-    }
+  private boolean isOverlayUp() throws IOException {
+    var output = commands.attempt("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
+    return output.exit() == 0
+        && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
+  }
 }

@@ -21,83 +21,73 @@ import org.jspecify.annotations.Nullable;
  * considered to belong to a pod if its other end has an address in this node's pod CIDRs.
  */
 record VethReattacher(CommandRunner commands) {
-    /**
-     * Returns the network namespace of each detached pod, keyed by veth name.
-     *
-     * @param links the output of {@code ip -j -d address show}
-     */
-    Map<String, String> find(PodBridge bridge, List<IpObject> links) throws IOException {
-        return managedVeths(bridge, IpJsonParser.detachedVeths(links));
-    }
+  /**
+   * Returns the network namespace of each detached pod, keyed by veth name.
+   *
+   * @param links the output of {@code ip -j -d address show}
+   */
+  Map<String, String> find(PodBridge bridge, List<IpObject> links) throws IOException {
+    return managedVeths(bridge, IpJsonParser.detachedVeths(links));
+  }
 
-    /**
-     * Describes pods whose veth is attached to a different bridge, or returns null if there are
-     * none. Selvedge reports such a change but does not undo it.
-     */
-    @Nullable Problem describeMisattached(PodBridge bridge, List<IpObject> links)
-            throws IOException {
-        var veths =
-                managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links))
-                        .keySet();
-        return veths.isEmpty()
-                ? null
-                : Problem.error(
-                        "%d pods are attached to a bridge other than %s and have no connectivity"
-                                .formatted(veths.size(), bridge.name()),
-                        "restart them, or detach each veth, for example with 'ip link set %s nomaster'"
-                                .formatted(veths.iterator().next()));
-    }
+  /**
+   * Describes pods whose veth is attached to a different bridge, or returns null if there are none.
+   * Selvedge reports such a change but does not undo it.
+   */
+  @Nullable Problem describeMisattached(PodBridge bridge, List<IpObject> links) throws IOException {
+    var veths =
+        managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links)).keySet();
+    return veths.isEmpty()
+        ? null
+        : Problem.error(
+            "%d pods are attached to a bridge other than %s and have no connectivity"
+                .formatted(veths.size(), bridge.name()),
+            "restart them, or detach each veth, for example with 'ip link set %s nomaster'"
+                .formatted(veths.iterator().next()));
+  }
 
-    private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)
-            throws IOException {
-        if (candidates.isEmpty()) {
-            return Map.of();
-        }
-        var names = IpJsonParser.namespaces(list("netns", "list-id"));
-        var managedVeths = new TreeMap<String, String>();
-        for (var veth : candidates) {
-            var pod = names.get(veth.namespace());
-            if (pod != null
-                    && IpJsonParser.addressesOf(
-                                    list("-n", pod, "address", "show"), veth.peerIndex())
-                            .anyMatch(address -> address.isWithin(bridge.podCidrs()))) {
-                managedVeths.put(veth.name(), pod);
-            }
-        }
-        return managedVeths;
+  private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)
+      throws IOException {
+    if (candidates.isEmpty()) {
+      return Map.of();
     }
+    var names = IpJsonParser.namespaces(list("netns", "list-id"));
+    var managedVeths = new TreeMap<String, String>();
+    for (var veth : candidates) {
+      var pod = names.get(veth.namespace());
+      if (pod != null
+          && IpJsonParser.addressesOf(list("-n", pod, "address", "show"), veth.peerIndex())
+              .anyMatch(address -> address.isWithin(bridge.podCidrs()))) {
+        managedVeths.put(veth.name(), pod);
+      }
+    }
+    return managedVeths;
+  }
 
-    /**
-     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes the
-     * gateway's entry from each pod's neighbor cache, because a recreated bridge may have a
-     * different MAC address. Pods that have exited are skipped.
-     */
-    void reattach(PodBridge bridge, List<IpObject> links) throws IOException {
-        for (var detached : find(bridge, links).entrySet()) {
-            var lines =
-                    "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
-                            .formatted(detached.getKey(), bridge.name());
-            commands.attempt(lines, List.of("ip", "-batch", "-"));
-            for (var cidr : bridge.podCidrs()) {
-                commands.attempt(
-                        "ip",
-                        "-n",
-                        detached.getValue(),
-                        "neighbour",
-                        "flush",
-                        "to",
-                        cidr.gateway().toString());
-            }
-        }
+  /**
+   * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes the
+   * gateway's entry from each pod's neighbor cache, because a recreated bridge may have a different
+   * MAC address. Pods that have exited are skipped.
+   */
+  void reattach(PodBridge bridge, List<IpObject> links) throws IOException {
+    for (var detached : find(bridge, links).entrySet()) {
+      var lines =
+          "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
+              .formatted(detached.getKey(), bridge.name());
+      commands.attempt(lines, List.of("ip", "-batch", "-"));
+      for (var cidr : bridge.podCidrs()) {
+        commands.attempt(
+            "ip", "-n", detached.getValue(), "neighbour", "flush", "to", cidr.gateway().toString());
+      }
     }
+  }
 
-    /**
-     * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for
-     * example because the pod has exited.
-     */
-    private List<IpObject> list(String... arguments) throws IOException {
-        var listed =
-                commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
-        return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
-    }
+  /**
+   * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for
+   * example because the pod has exited.
+   */
+  private List<IpObject> list(String... arguments) throws IOException {
+    var listed = commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
+    return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
+  }
 }

@@ -26,110 +26,108 @@ import org.jspecify.annotations.Nullable;
  * of the worker daemons. Only the main daemon initiates connections. Not thread-safe.
  */
 public final class ConnectorIpsecBackend implements IpsecBackend {
-    private final IpsecBackend main;
-    private final Map<IkeWorkerDaemon, IkeWorkerIpsecBackend> workers = new LinkedHashMap<>();
-    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final IpsecBackend main;
+  private final Map<IkeWorkerDaemon, IkeWorkerIpsecBackend> workers = new LinkedHashMap<>();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    public ConnectorIpsecBackend(
-            CharonSupervisor main,
-            SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
-            LocalIkeKeyPair key) {
-        this.main = new CharonIpsec(main, List.of(key));
-        Runnable changed = () -> listeners.forEach(Runnable::run);
-        this.main.onChange(changed);
-        workers.forEach((worker, charon) ->
-                this.workers.put(
-                        worker,
-                        new IkeWorkerIpsecBackend(
-                                charon,
-                                workers.lastEntry().getValue(),
-                                key,
-                                backend -> backend.onChange(changed))));
-    }
+  public ConnectorIpsecBackend(
+      CharonSupervisor main,
+      SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
+      LocalIkeKeyPair key) {
+    this.main = new CharonIpsec(main, List.of(key));
+    Runnable changed = () -> listeners.forEach(Runnable::run);
+    this.main.onChange(changed);
+    workers.forEach((worker, charon) ->
+        this.workers.put(
+            worker,
+            new IkeWorkerIpsecBackend(
+                charon,
+                workers.lastEntry().getValue(),
+                key,
+                backend -> backend.onChange(changed))));
+  }
 
-    @Override
-    public List<IkeSa> listSas() throws IOException {
-        var all = new ArrayList<>(main.listSas());
-        for (var worker : workers.entrySet()) {
-            worker.getValue().listSas().forEach(each -> all.add(each.withWorker(worker.getKey())));
-        }
-        return all;
+  @Override
+  public List<IkeSa> listSas() throws IOException {
+    var all = new ArrayList<>(main.listSas());
+    for (var worker : workers.entrySet()) {
+      worker.getValue().listSas().forEach(each -> all.add(each.withWorker(worker.getKey())));
     }
+    return all;
+  }
 
-    @Override
-    public void rekey(long child) throws IOException {
-        var owningBackend = owningBackend(child);
-        if (owningBackend != null) {
-            owningBackend.rekey(Integer.toUnsignedLong((int) child));
-        }
+  @Override
+  public void rekey(long child) throws IOException {
+    var owningBackend = owningBackend(child);
+    if (owningBackend != null) {
+      owningBackend.rekey(Integer.toUnsignedLong((int) child));
     }
+  }
 
-    @Override
-    public void reauthenticate(long id) throws IOException {
-        var owningBackend = owningBackend(id);
-        if (owningBackend != null) {
-            owningBackend.reauthenticate(Integer.toUnsignedLong((int) id));
-        }
+  @Override
+  public void reauthenticate(long id) throws IOException {
+    var owningBackend = owningBackend(id);
+    if (owningBackend != null) {
+      owningBackend.reauthenticate(Integer.toUnsignedLong((int) id));
     }
+  }
 
-    @Override
-    public void terminate(long id) throws IOException {
-        var owningBackend = owningBackend(id);
-        if (owningBackend != null) {
-            owningBackend.terminate(Integer.toUnsignedLong((int) id));
-        }
+  @Override
+  public void terminate(long id) throws IOException {
+    var owningBackend = owningBackend(id);
+    if (owningBackend != null) {
+      owningBackend.terminate(Integer.toUnsignedLong((int) id));
     }
+  }
 
-    private @Nullable IpsecBackend owningBackend(long id) {
-        var worker = IkeSa.workerOf(id);
-        return worker == null
-                ? main
-                : Objects.requireNonNull(workers.get(worker)).clientIfResponsive();
-    }
+  private @Nullable IpsecBackend owningBackend(long id) {
+    var worker = IkeSa.workerOf(id);
+    return worker == null ? main : Objects.requireNonNull(workers.get(worker)).clientIfResponsive();
+  }
 
-    @Override
-    public void onChange(Runnable listener) {
-        listeners.add(listener);
-    }
+  @Override
+  public void onChange(Runnable listener) {
+    listeners.add(listener);
+  }
 
-    @Override
-    public void onReconnect(Runnable listener) {
-        main.onReconnect(listener);
-    }
+  @Override
+  public void onReconnect(Runnable listener) {
+    main.onReconnect(listener);
+  }
 
-    @Override
-    public String name() {
-        return main.name();
-    }
+  @Override
+  public String name() {
+    return main.name();
+  }
 
-    @Override
-    public List<HostResource> observe() throws IOException {
-        return main.observe();
-    }
+  @Override
+  public List<HostResource> observe() throws IOException {
+    return main.observe();
+  }
 
-    @Override
-    public HostResourceDiff<IpsecResource> diff(
-            SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
-        return main.diff(desired);
-    }
+  @Override
+  public HostResourceDiff<IpsecResource> diff(
+      SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
+    return main.diff(desired);
+  }
 
-    @Override
-    public @Nullable Problem findConflict() throws IOException {
-        return main.findConflict();
-    }
+  @Override
+  public @Nullable Problem findConflict() throws IOException {
+    return main.findConflict();
+  }
 
-    @Override
-    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
-        main.apply(diff);
-    }
+  @Override
+  public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
+    main.apply(diff);
+  }
 
-    @Override
-    public void initiate(IpsecResource.Connection connection) throws IOException {
-        main.initiate(connection);
-    }
+  @Override
+  public void initiate(IpsecResource.Connection connection) throws IOException {
+    main.initiate(connection);
+  }
 
-    @Override
-    public void initiateTransit(IpsecResource.Connection connection) throws IOException {
-        main.initiateTransit(connection);
-    }
+  @Override
+  public void initiateTransit(IpsecResource.Connection connection) throws IOException {
+    main.initiateTransit(connection);
+  }
 }

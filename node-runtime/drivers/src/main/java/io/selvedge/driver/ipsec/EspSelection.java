@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  *     there is no such backend
  */
 public record EspSelection(EspBackend backend, @Nullable String fallbackReason) {
-    /** Returns the selection of a less preferred backend, with one more reason. */
-    EspSelection fallBackTo(EspBackend next, String reason) {
-        var line = reason.strip().replaceAll("\\s+", " ");
-        return new EspSelection(next, fallbackReason == null ? line : fallbackReason + "; " + line);
-    }
+  /** Returns the selection of a less preferred backend, with one more reason. */
+  EspSelection fallBackTo(EspBackend next, String reason) {
+    var line = reason.strip().replaceAll("\\s+", " ");
+    return new EspSelection(next, fallbackReason == null ? line : fallbackReason + "; " + line);
+  }
 
-    /** Returns whether a daemon with this backend may continue to run under a setting. */
-    boolean satisfies(EspBackend configured) {
-        return switch (configured) {
-            case KERNEL, LIBIPSEC -> backend == configured;
-            case USERSPACE, AUTO ->
-                    backend == EspBackend.LIBIPSEC
-                            ? fallbackReason != null
-                            : backend == configured || configured == EspBackend.AUTO;
-        };
-    }
+  /** Returns whether a daemon with this backend may continue to run under a setting. */
+  boolean satisfies(EspBackend configured) {
+    return switch (configured) {
+      case KERNEL, LIBIPSEC -> backend == configured;
+      case USERSPACE, AUTO ->
+          backend == EspBackend.LIBIPSEC
+              ? fallbackReason != null
+              : backend == configured || configured == EspBackend.AUTO;
+    };
+  }
 }

@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
  * connections.
  */
 final class IkeConnectionNames {
-    private static final Pattern MANAGED_NAME = Pattern.compile(".+-[0-9a-f]{24}");
+  private static final Pattern MANAGED_NAME = Pattern.compile(".+-[0-9a-f]{24}");
 
-    private IkeConnectionNames() {}
+  private IkeConnectionNames() {}
 
-    static boolean isManaged(String name) {
-        return MANAGED_NAME.matcher(name).matches();
-    }
+  static boolean isManaged(String name) {
+    return MANAGED_NAME.matcher(name).matches();
+  }
 }

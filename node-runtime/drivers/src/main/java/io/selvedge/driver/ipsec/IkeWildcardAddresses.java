@@ -21,41 +21,40 @@ import java.util.stream.Stream;
  * @param remote the value of {@code remote_addrs}
  */
 record IkeWildcardAddresses(List<String> local, List<String> remote) {
-    /**
-     * The number of connections in one group (rank) that writes "any address" with the same
-     * prefixes. Small groups speed up strongSwan's sorting of the connections that match an IKE
-     * request.
-     */
-    static final int CONNECTIONS_PER_RANK = 256;
+  /**
+   * The number of connections in one group (rank) that writes "any address" with the same prefixes.
+   * Small groups speed up strongSwan's sorting of the connections that match an IKE request.
+   */
+  static final int CONNECTIONS_PER_RANK = 256;
 
-    /**
-     * The highest group number (rank) for connections that accept any address. Higher ranks need
-     * more prefixes to express "any address". Above this rank, strongSwan would spend as much time
-     * matching those prefixes as the grouping saves in sorting.
-     */
-    static final int MAX_RANK = 7;
+  /**
+   * The highest group number (rank) for connections that accept any address. Higher ranks need more
+   * prefixes to express "any address". Above this rank, strongSwan would spend as much time
+   * matching those prefixes as the grouping saves in sorting.
+   */
+  static final int MAX_RANK = 7;
 
-    private static final List<Cidr> DEFAULT_PREFIXES =
-            List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
+  private static final List<Cidr> DEFAULT_PREFIXES =
+      List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
-    /**
-     * Returns the wildcard addresses for the next connection of a daemon that has already loaded
-     * the given number of connections.
-     */
-    static IkeWildcardAddresses forNextConnection(int connections) {
-        int rank = Math.min(connections / CONNECTIONS_PER_RANK, MAX_RANK);
-        // In strongSwan's ranking, one bit of the remote prefix counts as much as two bits of the
-        // local prefix.
-        return new IkeWildcardAddresses(inPrefixesOf(rank % 2), inPrefixesOf(rank / 2));
-    }
+  /**
+   * Returns the wildcard addresses for the next connection of a daemon that has already loaded the
+   * given number of connections.
+   */
+  static IkeWildcardAddresses forNextConnection(int connections) {
+    int rank = Math.min(connections / CONNECTIONS_PER_RANK, MAX_RANK);
+    // In strongSwan's ranking, one bit of the remote prefix counts as much as two bits of the
+    // local prefix.
+    return new IkeWildcardAddresses(inPrefixesOf(rank % 2), inPrefixesOf(rank / 2));
+  }
 
-    private static List<String> inPrefixesOf(int bits) {
-        var prefixes =
-                DEFAULT_PREFIXES.stream()
-                        .filter(_ -> bits > 0)
-                        .flatMap(all ->
-                                LongStream.range(0, all.blocks(bits))
-                                        .mapToObj(index -> all.block(bits, index).toString()));
-        return Stream.concat(Stream.of("%any"), prefixes).toList();
-    }
+  private static List<String> inPrefixesOf(int bits) {
+    var prefixes =
+        DEFAULT_PREFIXES.stream()
+            .filter(_ -> bits > 0)
+            .flatMap(all ->
+                LongStream.range(0, all.blocks(bits))
+                    .mapToObj(index -> all.block(bits, index).toString()));
+    return Stream.concat(Stream.of("%any"), prefixes).toList();
+  }
 }

@@ -22,134 +22,134 @@ import org.jspecify.annotations.Nullable;
  * daemon on a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
  */
 public final class IkeWorkerIpsecBackend implements Driver<IpsecResource> {
-    /**
-     * The placeholder that {@link #observe} reports for a worker IKE daemon without any keys or
-     * connections. It is never part of the desired state, so reconciliation tries to remove it,
-     * which stops the daemon.
-     */
-    private static final HostResource IDLE = new UnreadableHostResource("idle worker");
+  /**
+   * The placeholder that {@link #observe} reports for a worker IKE daemon without any keys or
+   * connections. It is never part of the desired state, so reconciliation tries to remove it, which
+   * stops the daemon.
+   */
+  private static final HostResource IDLE = new UnreadableHostResource("idle worker");
 
-    private final CharonSupervisor charon;
-    private final CharonSupervisor lastWorker;
-    private final LocalIkeKeyPair key;
-    private final Consumer<CharonIpsec> onOpen;
-    private @Nullable CharonIpsec client;
-    private boolean unresponsive;
-    private @Nullable List<IkeSa> lastSas;
+  private final CharonSupervisor charon;
+  private final CharonSupervisor lastWorker;
+  private final LocalIkeKeyPair key;
+  private final Consumer<CharonIpsec> onOpen;
+  private @Nullable CharonIpsec client;
+  private boolean unresponsive;
+  private @Nullable List<IkeSa> lastSas;
 
-    /**
-     * Creates a driver without starting the worker's daemon.
-     *
-     * @param lastWorker the worker daemon that starts after all other workers
-     * @param onOpen called with each new daemon client, so that the caller can register listeners
-     */
-    public IkeWorkerIpsecBackend(
-            CharonSupervisor charon,
-            CharonSupervisor lastWorker,
-            LocalIkeKeyPair key,
-            Consumer<CharonIpsec> onOpen) {
-        this.charon = charon;
-        this.lastWorker = lastWorker;
-        this.key = key;
-        this.onOpen = onOpen;
+  /**
+   * Creates a driver without starting the worker's daemon.
+   *
+   * @param lastWorker the worker daemon that starts after all other workers
+   * @param onOpen called with each new daemon client, so that the caller can register listeners
+   */
+  public IkeWorkerIpsecBackend(
+      CharonSupervisor charon,
+      CharonSupervisor lastWorker,
+      LocalIkeKeyPair key,
+      Consumer<CharonIpsec> onOpen) {
+    this.charon = charon;
+    this.lastWorker = lastWorker;
+    this.key = key;
+    this.onOpen = onOpen;
+  }
+
+  @Override
+  public String name() {
+    return "ipsec";
+  }
+
+  @Override
+  public List<HostResource> observe() throws IOException {
+    if (!charon.isInstalled()) {
+      return List.of();
     }
+    var loaded = charon.process() == null ? List.<HostResource>of() : daemon().observe();
+    return loaded.isEmpty() ? List.of(IDLE) : loaded;
+  }
 
-    @Override
-    public String name() {
-        return "ipsec";
-    }
+  @Override
+  public HostResourceDiff<IpsecResource> diff(
+      SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
+    var diff = Driver.super.diff(desired);
+    return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.size());
+  }
 
-    @Override
-    public List<HostResource> observe() throws IOException {
-        if (!charon.isInstalled()) {
-            return List.of();
-        }
-        var loaded = charon.process() == null ? List.<HostResource>of() : daemon().observe();
-        return loaded.isEmpty() ? List.of(IDLE) : loaded;
+  /**
+   * Applies a diff to the worker's daemon. Removing the IKE key stops the daemon, which tears down
+   * its tunnels.
+   */
+  @Override
+  public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
+    var remove = new ArrayList<>(diff.remove());
+    boolean idle = remove.remove(IDLE);
+    if (diff.add().isEmpty() && (idle || remove.contains(key.resource()))) {
+      disconnect();
+      charon.remove();
+    } else {
+      if (charon.process() == null) {
+        startAll();
+      }
+      daemon().apply(new HostResourceDiff<>(remove, diff.add()));
     }
+  }
 
-    @Override
-    public HostResourceDiff<IpsecResource> diff(
-            SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
-        var diff = Driver.super.diff(desired);
-        return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.size());
+  /**
+   * Starts all of the connector's worker IKE daemons before connections are loaded into any of
+   * them. Starting a later worker could otherwise be delayed, and edges stop using a worker that
+   * does not respond for long.
+   */
+  private void startAll() throws IOException {
+    lastWorker.allowStart();
+    try {
+      lastWorker.ensureRunning();
+    } catch (IOException maybeOtherWorker) {
+      charon.ensureRunning();
     }
+  }
 
-    /**
-     * Applies a diff to the worker's daemon. Removing the IKE key stops the daemon, which tears
-     * down its tunnels.
-     */
-    @Override
-    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
-        var remove = new ArrayList<>(diff.remove());
-        boolean idle = remove.remove(IDLE);
-        if (diff.add().isEmpty() && (idle || remove.contains(key.resource()))) {
-            disconnect();
-            charon.remove();
-        } else {
-            if (charon.process() == null) {
-                startAll();
-            }
-            daemon().apply(new HostResourceDiff<>(remove, diff.add()));
-        }
+  /**
+   * Returns the worker's IKE SAs. If the daemon is unresponsive, returns the last known list, so
+   * that one worker does not block the other daemons.
+   */
+  List<IkeSa> listSas() throws IOException {
+    if (!charon.isInstalled()) {
+      disconnect();
+      return List.of();
     }
+    try {
+      lastSas = daemon().listSas();
+      unresponsive = false;
+    } catch (IOException failed) {
+      unresponsive = true;
+      if (lastSas == null) {
+        throw failed;
+      }
+    }
+    return lastSas;
+  }
 
-    /**
-     * Starts all of the connector's worker IKE daemons before connections are loaded into any of
-     * them. Starting a later worker could otherwise be delayed, and edges stop using a worker that
-     * does not respond for long.
-     */
-    private void startAll() throws IOException {
-        lastWorker.allowStart();
-        try {
-            lastWorker.ensureRunning();
-        } catch (IOException maybeOtherWorker) {
-            charon.ensureRunning();
-        }
-    }
+  /**
+   * Returns the client for the worker's IKE daemon, or null while the daemon is unresponsive. On
+   * null, the caller skips its rekey or terminate operation, which is requested again later.
+   */
+  @Nullable IpsecBackend clientIfResponsive() {
+    return unresponsive ? null : client;
+  }
 
-    /**
-     * Returns the worker's IKE SAs. If the daemon is unresponsive, returns the last known list, so
-     * that one worker does not block the other daemons.
-     */
-    List<IkeSa> listSas() throws IOException {
-        if (!charon.isInstalled()) {
-            disconnect();
-            return List.of();
-        }
-        try {
-            lastSas = daemon().listSas();
-            unresponsive = false;
-        } catch (IOException failed) {
-            unresponsive = true;
-            if (lastSas == null) {
-                throw failed;
-            }
-        }
-        return lastSas;
+  private CharonIpsec daemon() {
+    if (client == null) {
+      client = new CharonIpsec(charon, List.of(key));
+      onOpen.accept(client);
     }
+    return client;
+  }
 
-    /**
-     * Returns the client for the worker's IKE daemon, or null while the daemon is unresponsive. On
-     * null, the caller skips its rekey or terminate operation, which is requested again later.
-     */
-    @Nullable IpsecBackend clientIfResponsive() {
-        return unresponsive ? null : client;
+  private void disconnect() {
+    if (client != null) {
+      client.close();
     }
-
-    private CharonIpsec daemon() {
-        if (client == null) {
-            client = new CharonIpsec(charon, List.of(key));
-            onOpen.accept(client);
-        }
-        return client;
-    }
-
-    private void disconnect() {
-        if (client != null) {
-            client.close();
-        }
-        client = null;
-        lastSas = List.of();
-    }
+    client = null;
+    lastSas = List.of();
+  }
 }

@@ -16,21 +16,21 @@ import java.nio.file.Path;
  */
 public record LocalIkeKeyPair(IkeKey publicKey, Bytes privateKey) {
 
-    /**
-     * Reads the private key from a file. Whether it matches the public key is verified only when it
-     * is loaded into the IKE daemon.
-     */
-    public static LocalIkeKeyPair read(Path file, IkeKey publicKey) throws IOException {
-        return new LocalIkeKeyPair(
-                publicKey, Bytes.of(SecretFile.read(file, SecretFile.MAX_KEY_BYTES)));
-    }
+  /**
+   * Reads the private key from a file. Whether it matches the public key is verified only when it
+   * is loaded into the IKE daemon.
+   */
+  public static LocalIkeKeyPair read(Path file, IkeKey publicKey) throws IOException {
+    return new LocalIkeKeyPair(
+        publicKey, Bytes.of(SecretFile.read(file, SecretFile.MAX_KEY_BYTES)));
+  }
 
-    IpsecResource.LocalPrivateKey resource() {
-        return new IpsecResource.LocalPrivateKey(publicKey);
-    }
+  IpsecResource.LocalPrivateKey resource() {
+    return new IpsecResource.LocalPrivateKey(publicKey);
+  }
 
-    @Override
-    public String toString() {
-        return "OwnIkeKey[" + publicKey + "]";
-    }
+  @Override
+  public String toString() {
+    return "OwnIkeKey[" + publicKey + "]";
+  }
 }

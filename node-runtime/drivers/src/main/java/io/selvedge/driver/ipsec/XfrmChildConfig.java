@@ -22,104 +22,97 @@ import java.util.zip.CRC32;
  * ADR 5.
  */
 final class XfrmChildConfig {
-    /**
-     * The packet mark bits used for IPsec. They do not overlap the bits used by kube-proxy, Calico
-     * and portmap.
-     */
-    private static final int MARK_MASK = 0x1fff;
+  /**
+   * The packet mark bits used for IPsec. They do not overlap the bits used by kube-proxy, Calico
+   * and portmap.
+   */
+  private static final int MARK_MASK = 0x1fff;
 
-    /**
-     * A bit that is set in every IPsec mark, so that no mark equals a small number that a foreign
-     * routing rule might match.
-     */
-    private static final int DECRYPTED_BIT = 0x1000;
+  /**
+   * A bit that is set in every IPsec mark, so that no mark equals a small number that a foreign
+   * routing rule might match.
+   */
+  private static final int DECRYPTED_BIT = 0x1000;
 
-    /**
-     * The number of distinct packet marks that identify relaying peers. The values remain below
-     * 0x800, because the packet filter uses that bit.
-     */
-    private static final int PEER_MARK_COUNT = 0x7ff;
+  /**
+   * The number of distinct packet marks that identify relaying peers. The values remain below
+   * 0x800, because the packet filter uses that bit.
+   */
+  private static final int PEER_MARK_COUNT = 0x7ff;
 
-    private static final int REQID_REMOTE_CONNECTOR = 0x4000_0000;
+  private static final int REQID_REMOTE_CONNECTOR = 0x4000_0000;
 
-    private XfrmChildConfig() {}
+  private XfrmChildConfig() {}
 
-    /**
-     * Adds the reqid, interface ID and marks to a CHILD_SA configuration.
-     *
-     * @param remote the remote traffic selectors of the CHILD_SA
-     * @param interfaceId the {@code if_id} of the daemon's XFRM interface
-     */
-    static void add(
-            ViciMessage.Builder child,
-            Connection connection,
-            SortedSet<Cidr> remote,
-            int interfaceId) {
-        var reserved = remoteClusterReqid(connection, remote);
-        boolean relays =
-                reserved.isEmpty() && remote.stream().noneMatch(XfrmChildConfig::isSingleAddress);
-        // Relaying peers all use the same reqid, because the kernel requires this for their
-        // identical policies. Every other peer gets its own reqid, so that the SAs of peers that
-        // share a NAT address are not confused.
-        long ownReqid =
-                reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
-        child.put("reqid", Long.toString(relays ? interfaceId : ownReqid))
-                .put("if_id_in", Integer.toString(interfaceId))
-                .put("if_id_out", Integer.toString(interfaceId));
-        if (connection.transit() != null) {
-            var mark =
-                    "0x%x/0x%x"
-                            .formatted(
-                                    DECRYPTED_BIT + (relays ? peerMark(connection) : 0), MARK_MASK);
-            child.put("mark_in", mark).put("set_mark_in", mark);
-        }
+  /**
+   * Adds the reqid, interface ID and marks to a CHILD_SA configuration.
+   *
+   * @param remote the remote traffic selectors of the CHILD_SA
+   * @param interfaceId the {@code if_id} of the daemon's XFRM interface
+   */
+  static void add(
+      ViciMessage.Builder child, Connection connection, SortedSet<Cidr> remote, int interfaceId) {
+    var reserved = remoteClusterReqid(connection, remote);
+    boolean relays =
+        reserved.isEmpty() && remote.stream().noneMatch(XfrmChildConfig::isSingleAddress);
+    // Relaying peers all use the same reqid, because the kernel requires this for their
+    // identical policies. Every other peer gets its own reqid, so that the SAs of peers that
+    // share a NAT address are not confused.
+    long ownReqid = reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
+    child
+        .put("reqid", Long.toString(relays ? interfaceId : ownReqid))
+        .put("if_id_in", Integer.toString(interfaceId))
+        .put("if_id_out", Integer.toString(interfaceId));
+    if (connection.transit() != null) {
+      var mark =
+          "0x%x/0x%x".formatted(DECRYPTED_BIT + (relays ? peerMark(connection) : 0), MARK_MASK);
+      child.put("mark_in", mark).put("set_mark_in", mark);
     }
+  }
 
-    /**
-     * Returns the reqid for a tunnel to a remote cluster, or empty. For a connector, the reqid
-     * contains the position of the control address in its range. Unlike a checksum, it is thus
-     * unique, and a remote cluster cannot choose the reqid of another cluster.
-     */
-    static OptionalInt remoteClusterReqid(Connection connection, SortedSet<Cidr> remote) {
-        if (connection.remoteEdgeReqid() != 0) {
-            return OptionalInt.of(connection.remoteEdgeReqid());
-        }
-        return remote.size() == 1 && ClusterSetAdmission.CONTROL_RANGE.contains(remote.first())
-                ? OptionalInt.of(
-                        REQID_REMOTE_CONNECTOR
-                                | (int)
-                                        ClusterSetAdmission.CONTROL_RANGE.index(
-                                                remote.first().base()))
-                : OptionalInt.empty();
+  /**
+   * Returns the reqid for a tunnel to a remote cluster, or empty. For a connector, the reqid
+   * contains the position of the control address in its range. Unlike a checksum, it is thus
+   * unique, and a remote cluster cannot choose the reqid of another cluster.
+   */
+  static OptionalInt remoteClusterReqid(Connection connection, SortedSet<Cidr> remote) {
+    if (connection.remoteEdgeReqid() != 0) {
+      return OptionalInt.of(connection.remoteEdgeReqid());
     }
+    return remote.size() == 1 && ClusterSetAdmission.CONTROL_RANGE.contains(remote.first())
+        ? OptionalInt.of(
+            REQID_REMOTE_CONNECTOR
+                | (int) ClusterSetAdmission.CONTROL_RANGE.index(remote.first().base()))
+        : OptionalInt.empty();
+  }
 
-    private static long checksum(String name) {
-        var sum = new CRC32();
-        sum.update(name.getBytes(StandardCharsets.UTF_8));
-        return sum.getValue();
-    }
+  private static long checksum(String name) {
+    var sum = new CRC32();
+    sum.update(name.getBytes(StandardCharsets.UTF_8));
+    return sum.getValue();
+  }
 
-    /**
-     * Returns the packet mark number, from 1 to 2047, that identifies a relaying peer. It is
-     * derived from the peer's fabric address. These addresses are allocated sequentially, so
-     * different peers rarely get the same number.
-     */
-    private static int peerMark(Connection connection) {
-        long sum =
-                connection.remoteSelectors().stream()
-                        .filter(XfrmChildConfig::isSingleAddress)
-                        .mapToLong(XfrmChildConfig::low16Bits)
-                        .sum();
-        return 1 + (int) (sum % PEER_MARK_COUNT);
-    }
+  /**
+   * Returns the packet mark number, from 1 to 2047, that identifies a relaying peer. It is derived
+   * from the peer's fabric address. These addresses are allocated sequentially, so different peers
+   * rarely get the same number.
+   */
+  private static int peerMark(Connection connection) {
+    long sum =
+        connection.remoteSelectors().stream()
+            .filter(XfrmChildConfig::isSingleAddress)
+            .mapToLong(XfrmChildConfig::low16Bits)
+            .sum();
+    return 1 + (int) (sum % PEER_MARK_COUNT);
+  }
 
-    /** Returns the low 16 bits of an address. */
-    static int low16Bits(Cidr address) {
-        var bytes = ByteBuffer.wrap(address.base().bytes().toArray());
-        return bytes.getChar(bytes.limit() - Character.BYTES);
-    }
+  /** Returns the low 16 bits of an address. */
+  static int low16Bits(Cidr address) {
+    var bytes = ByteBuffer.wrap(address.base().bytes().toArray());
+    return bytes.getChar(bytes.limit() - Character.BYTES);
+  }
 
-    static boolean isSingleAddress(Cidr selector) {
-        return selector.length() == selector.base().bits();
-    }
+  static boolean isSingleAddress(Cidr selector) {
+    return selector.length() == selector.base().bits();
+  }
 }

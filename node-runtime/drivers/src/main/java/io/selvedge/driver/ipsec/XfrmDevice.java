@@ -22,158 +22,148 @@ import java.util.regex.Pattern;
  *     foreign ones
  */
 record XfrmDevice(CommandRunner host, String name, int id) {
-    private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-    private static final String CANARY_ENDPOINTS = "src 192.0.2.1 dst 192.0.2.2";
-    private static final String CANARY_POLICY = CANARY_ENDPOINTS + " dir out";
+  private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
+  private static final String CANARY_ENDPOINTS = "src 192.0.2.1 dst 192.0.2.2";
+  private static final String CANARY_POLICY = CANARY_ENDPOINTS + " dir out";
 
-    /** The size in bytes of an AES-128-GCM key, including its salt (RFC 4106). */
-    private static final int KEY_SIZE = 20;
+  /** The size in bytes of an AES-128-GCM key, including its salt (RFC 4106). */
+  private static final int KEY_SIZE = 20;
 
-    private static final Pattern STATE =
-            Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(proto esp spi \\S+)");
-    private static final Pattern POLICY = Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(dir \\S+)");
-    private static final Pattern MARK =
-            Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
+  private static final Pattern STATE =
+      Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(proto esp spi \\S+)");
+  private static final Pattern POLICY = Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(dir \\S+)");
+  private static final Pattern MARK = Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
 
-    /**
-     * Recreates the XFRM interface and verifies that the kernel supports all features that tunnels
-     * need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The
-     * canary states and a canary policy stay installed for {@link #isIntact}.
-     *
-     * @throws IOException if the kernel lacks a feature, in which case nothing is left installed
-     */
-    void create() throws IOException {
+  /**
+   * Recreates the XFRM interface and verifies that the kernel supports all features that tunnels
+   * need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The
+   * canary states and a canary policy stay installed for {@link #isIntact}.
+   *
+   * @throws IOException if the kernel lacks a feature, in which case nothing is left installed
+   */
+  void create() throws IOException {
 
-        var add =
-                List.of(
-                        "ip",
-                        "link",
-                        "add",
-                        name,
-                        "mtu",
-                        "" + HostNetworkSettings.TUNNEL_MTU,
-                        "type",
-                        "xfrm",
-                        "if_id",
-                        "" + id);
-        var added = host.attempt("", add);
-        if (added.exit() != 0 && !added.stderr().contains("exists")) {
-            throw host.failed(add, added);
-        }
-        remove();
-        host.run("", add.toArray(String[]::new));
-        try {
-            var lines =
-                    new ArrayList<>(
-                            List.of(
-                                    "xfrm policy add %s if_id %d action block"
-                                            .formatted(CANARY_POLICY, id),
-                                    canaryState(CANARY_ENDPOINTS, "0.0.0.0")));
-            if (Files.exists(IPV6)) {
-                lines.add(canaryState("src 2001:db8::1 dst 2001:db8::2", "::"));
-            }
-            lines.add("link set %s up".formatted(name));
-            batch(lines);
-            requirePolicyChecks();
-        } catch (IOException unsupported) {
-            remove();
-            throw unsupported;
-        }
+    var add =
+        List.of(
+            "ip",
+            "link",
+            "add",
+            name,
+            "mtu",
+            "" + HostNetworkSettings.TUNNEL_MTU,
+            "type",
+            "xfrm",
+            "if_id",
+            "" + id);
+    var added = host.attempt("", add);
+    if (added.exit() != 0 && !added.stderr().contains("exists")) {
+      throw host.failed(add, added);
     }
-
-    private String canaryState(String endpoints, String anyAddress) {
-        var key = new byte[KEY_SIZE];
-        new SecureRandom().nextBytes(key);
-        return "xfrm state add %s proto esp spi %d mode tunnel aead rfc4106(gcm(aes)) 0x%s 128 encap espinudp 4500 4500 %s output-mark 1 mask 1 if_id %2$d"
-                .formatted(endpoints, id, HexFormat.of().formatHex(key), anyAddress);
+    remove();
+    host.run("", add.toArray(String[]::new));
+    try {
+      var lines =
+          new ArrayList<>(
+              List.of(
+                  "xfrm policy add %s if_id %d action block".formatted(CANARY_POLICY, id),
+                  canaryState(CANARY_ENDPOINTS, "0.0.0.0")));
+      if (Files.exists(IPV6)) {
+        lines.add(canaryState("src 2001:db8::1 dst 2001:db8::2", "::"));
+      }
+      lines.add("link set %s up".formatted(name));
+      batch(lines);
+      requirePolicyChecks();
+    } catch (IOException unsupported) {
+      remove();
+      throw unsupported;
     }
+  }
 
-    /**
-     * Verifies that IPsec policy checks are enabled. Without them, any peer could spoof any source
-     * address.
-     */
-    private void requirePolicyChecks() throws IOException {
-        var output =
-                host.run(
-                        "",
-                        "sysctl",
-                        "-a",
-                        "-r",
-                        "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
-        var off = output.lines().filter(line -> !line.endsWith(" 0")).findFirst();
-        if (off.isPresent()) {
-            throw new IOException(
-                    "the kernel does not verify the source of IPsec packets because of the sysctl "
-                            + off.get());
-        }
-    }
+  private String canaryState(String endpoints, String anyAddress) {
+    var key = new byte[KEY_SIZE];
+    new SecureRandom().nextBytes(key);
+    return "xfrm state add %s proto esp spi %d mode tunnel aead rfc4106(gcm(aes)) 0x%s 128 encap espinudp 4500 4500 %s output-mark 1 mask 1 if_id %2$d"
+        .formatted(endpoints, id, HexFormat.of().formatHex(key), anyAddress);
+  }
 
-    /**
-     * Returns whether the dummy (canary) XFRM state and policy that {@link #create} installed still
-     * exist. If not, another program has flushed the kernel's XFRM tables, which the IKE daemon
-     * does not notice.
-     */
-    boolean isIntact() throws IOException {
-        var script =
-                "xfrm state get %s proto esp spi %d%nxfrm policy get %s if_id %2$d%n"
-                        .formatted(CANARY_ENDPOINTS, id, CANARY_POLICY);
-        return host.attempt(script, List.of("ip", "-batch", "-")).exit() == 0;
+  /**
+   * Verifies that IPsec policy checks are enabled. Without them, any peer could spoof any source
+   * address.
+   */
+  private void requirePolicyChecks() throws IOException {
+    var output =
+        host.run("", "sysctl", "-a", "-r", "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
+    var off = output.lines().filter(line -> !line.endsWith(" 0")).findFirst();
+    if (off.isPresent()) {
+      throw new IOException(
+          "the kernel does not verify the source of IPsec packets because of the sysctl "
+              + off.get());
     }
+  }
 
-    /**
-     * Tests kernel ESP support with a temporary XFRM interface, without affecting this interface.
-     *
-     * @throws IOException if the temporary interface cannot be created
-     */
-    void testKernelSupport() throws IOException {
-        var scratch = new XfrmDevice(host, name + "-try", id + 0x100);
-        scratch.create();
-        scratch.remove();
-    }
+  /**
+   * Returns whether the dummy (canary) XFRM state and policy that {@link #create} installed still
+   * exist. If not, another program has flushed the kernel's XFRM tables, which the IKE daemon does
+   * not notice.
+   */
+  boolean isIntact() throws IOException {
+    var script =
+        "xfrm state get %s proto esp spi %d%nxfrm policy get %s if_id %2$d%n"
+            .formatted(CANARY_ENDPOINTS, id, CANARY_POLICY);
+    return host.attempt(script, List.of("ip", "-batch", "-")).exit() == 0;
+  }
 
-    /**
-     * Removes the XFRM interface with its states and policies. Does nothing if the kernel has no
-     * XFRM support.
-     */
-    void remove() throws IOException {
-        var lines = new ArrayList<String>();
-        for (var policy : listManaged("xfrm", "policy", "list")) {
-            var match = POLICY.matcher(policy);
-            var mark = MARK.matcher(policy);
-            if (match.find()) {
-                lines.add(
-                        "xfrm policy delete %s %s if_id %d%s"
-                                .formatted(
-                                        match.group(1),
-                                        match.group(2),
-                                        id,
-                                        mark.find()
-                                                ? " mark %s mask %s"
-                                                        .formatted(mark.group(1), mark.group(2))
-                                                : ""));
-            }
-        }
-        for (var state : listManaged("xfrm", "state", "list", "nokeys")) {
-            var match = STATE.matcher(state);
-            if (match.find()) {
-                lines.add("xfrm state delete %s %s".formatted(match.group(1), match.group(2)));
-            }
-        }
-        if (!listManaged("-d", "link", "show", "dev", name).isEmpty()) {
-            lines.add("link delete " + name);
-        }
-        if (!lines.isEmpty()) {
-            batch(lines);
-        }
-    }
+  /**
+   * Tests kernel ESP support with a temporary XFRM interface, without affecting this interface.
+   *
+   * @throws IOException if the temporary interface cannot be created
+   */
+  void testKernelSupport() throws IOException {
+    var scratch = new XfrmDevice(host, name + "-try", id + 0x100);
+    scratch.create();
+    scratch.remove();
+  }
 
-    private List<String> listManaged(String... listing) throws IOException {
-        var command = Immutable.concat(List.of("ip", "-o"), List.of(listing));
-        var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();
-        return host.attempt("", command).stdout().lines().filter(marked).toList();
+  /**
+   * Removes the XFRM interface with its states and policies. Does nothing if the kernel has no XFRM
+   * support.
+   */
+  void remove() throws IOException {
+    var lines = new ArrayList<String>();
+    for (var policy : listManaged("xfrm", "policy", "list")) {
+      var match = POLICY.matcher(policy);
+      var mark = MARK.matcher(policy);
+      if (match.find()) {
+        lines.add(
+            "xfrm policy delete %s %s if_id %d%s"
+                .formatted(
+                    match.group(1),
+                    match.group(2),
+                    id,
+                    mark.find() ? " mark %s mask %s".formatted(mark.group(1), mark.group(2)) : ""));
+      }
     }
+    for (var state : listManaged("xfrm", "state", "list", "nokeys")) {
+      var match = STATE.matcher(state);
+      if (match.find()) {
+        lines.add("xfrm state delete %s %s".formatted(match.group(1), match.group(2)));
+      }
+    }
+    if (!listManaged("-d", "link", "show", "dev", name).isEmpty()) {
+      lines.add("link delete " + name);
+    }
+    if (!lines.isEmpty()) {
+      batch(lines);
+    }
+  }
 
-    private void batch(List<String> lines) throws IOException {
-        host.run(String.join("\n", lines) + "\n", "ip", "-batch", "-");
-    }
+  private List<String> listManaged(String... listing) throws IOException {
+    var command = Immutable.concat(List.of("ip", "-o"), List.of(listing));
+    var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();
+    return host.attempt("", command).stdout().lines().filter(marked).toList();
+  }
+
+  private void batch(List<String> lines) throws IOException {
+    host.run(String.join("\n", lines) + "\n", "ip", "-batch", "-");
+  }
 }

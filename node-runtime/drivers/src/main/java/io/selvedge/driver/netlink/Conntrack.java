@@ -8,44 +8,44 @@ import java.util.function.BiPredicate;
 
 /** Deletes connection tracking entries (linux/netfilter/nfnetlink_conntrack.h). */
 public final class Conntrack {
-    private static final int CT_GET = 1 << 8 | 1;
-    private static final int CT_DELETE = 1 << 8 | 2;
-    private static final int ORIGINAL = 1;
-    private static final int REPLY = 2;
-    private static final int ZONE = 18;
+  private static final int CT_GET = 1 << 8 | 1;
+  private static final int CT_DELETE = 1 << 8 | 2;
+  private static final int ORIGINAL = 1;
+  private static final int REPLY = 2;
+  private static final int ZONE = 18;
 
-    private Conntrack() {}
+  private Conntrack() {}
 
-    /**
-     * Deletes the entries that match, and returns their number.
-     *
-     * @param matches tests the original and the reply tuple of an entry
-     */
-    public static int delete(Netlink netlink, BiPredicate<NetlinkMessage, NetlinkMessage> matches)
-            throws IOException {
-        var deletions = new ArrayList<NetlinkRequest>();
-        netlink.execute(
-                new NetlinkRequest().message(CT_GET, NetlinkRequest.DUMP, 0, 0),
-                flow -> {
-                    var original = flow.get(ORIGINAL);
-                    if (matches.test(original, flow.get(REPLY))) {
-                        var deletion =
-                                new NetlinkRequest()
-                                        .message(CT_DELETE, NetlinkRequest.ACK, flow.family(), 0)
-                                        .nested(ORIGINAL, original.bytes());
-                        var zone = flow.get(ZONE).bytes();
-                        deletions.add(zone.length == 0 ? deletion : deletion.put(ZONE, zone));
-                    }
-                });
-        for (var deletion : deletions) {
-            try {
-                netlink.execute(deletion, _ -> {});
-            } catch (Netlink.RejectedException rejected) {
-                if (!rejected.isNotFound()) {
-                    throw rejected;
-                }
-            }
+  /**
+   * Deletes the entries that match, and returns their number.
+   *
+   * @param matches tests the original and the reply tuple of an entry
+   */
+  public static int delete(Netlink netlink, BiPredicate<NetlinkMessage, NetlinkMessage> matches)
+      throws IOException {
+    var deletions = new ArrayList<NetlinkRequest>();
+    netlink.execute(
+        new NetlinkRequest().message(CT_GET, NetlinkRequest.DUMP, 0, 0),
+        flow -> {
+          var original = flow.get(ORIGINAL);
+          if (matches.test(original, flow.get(REPLY))) {
+            var deletion =
+                new NetlinkRequest()
+                    .message(CT_DELETE, NetlinkRequest.ACK, flow.family(), 0)
+                    .nested(ORIGINAL, original.bytes());
+            var zone = flow.get(ZONE).bytes();
+            deletions.add(zone.length == 0 ? deletion : deletion.put(ZONE, zone));
+          }
+        });
+    for (var deletion : deletions) {
+      try {
+        netlink.execute(deletion, _ -> {});
+      } catch (Netlink.RejectedException rejected) {
+        if (!rejected.isNotFound()) {
+          throw rejected;
         }
-        return deletions.size();
+      }
     }
+    return deletions.size();
+  }
 }

@@ -21,59 +21,59 @@ import java.util.TreeMap;
 
 /** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
 public final class BootFilterDriver implements Driver<BootPacketFilter> {
-    /** The name of the boot filter file in the node's data directory. */
-    public static final String FILE = "boot.nft";
+  /** The name of the boot filter file in the node's data directory. */
+  public static final String FILE = "boot.nft";
 
-    /**
-     * The maximum number of bytes to read from the boot filter file. A generated script is always
-     * smaller.
-     */
-    private static final int MAX_FILE_BYTES = 16 << 20;
+  /**
+   * The maximum number of bytes to read from the boot filter file. A generated script is always
+   * smaller.
+   */
+  private static final int MAX_FILE_BYTES = 16 << 20;
 
-    private final Path file;
-    private List<PlannedResource<FilterResource>> inputs = List.of();
-    private SortedMap<String, PlannedResource<BootPacketFilter>> desired = new TreeMap<>();
+  private final Path file;
+  private List<PlannedResource<FilterResource>> inputs = List.of();
+  private SortedMap<String, PlannedResource<BootPacketFilter>> desired = new TreeMap<>();
 
-    public BootFilterDriver(Path dataDir) {
-        this.file = dataDir.resolve(FILE);
+  public BootFilterDriver(Path dataDir) {
+    this.file = dataDir.resolve(FILE);
+  }
+
+  /**
+   * Returns {@link BootPacketFilter#of(Plan)}. The script is rendered again only if its inputs have
+   * changed, which they do not when peers come and go.
+   */
+  public SortedMap<String, PlannedResource<BootPacketFilter>> desired(Plan plan) {
+    var latest = BootPacketFilter.inputs(plan);
+    if (!latest.equals(inputs)) {
+      desired = BootPacketFilter.of(latest);
+      inputs = latest;
     }
+    return desired;
+  }
 
-    /**
-     * Returns {@link BootPacketFilter#of(Plan)}. The script is rendered again only if its inputs
-     * have changed, which they do not when peers come and go.
-     */
-    public SortedMap<String, PlannedResource<BootPacketFilter>> desired(Plan plan) {
-        var latest = BootPacketFilter.inputs(plan);
-        if (!latest.equals(inputs)) {
-            desired = BootPacketFilter.of(latest);
-            inputs = latest;
-        }
-        return desired;
-    }
+  @Override
+  public String name() {
+    return "nft";
+  }
 
-    @Override
-    public String name() {
-        return "nft";
+  @Override
+  public List<HostResource> observe() throws IOException {
+    var installed = new ArrayList<HostResource>();
+    if (Files.exists(file)) {
+      var found = new BootPacketFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
+      var planned = desired.firstEntry();
+      boolean known = planned != null && planned.getValue().resource().equals(found);
+      installed.add(known ? new UnreadableHostResource(planned.getKey()) : found);
     }
+    return installed;
+  }
 
-    @Override
-    public List<HostResource> observe() throws IOException {
-        var installed = new ArrayList<HostResource>();
-        if (Files.exists(file)) {
-            var found = new BootPacketFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
-            var planned = desired.firstEntry();
-            boolean known = planned != null && planned.getValue().resource().equals(found);
-            installed.add(known ? new UnreadableHostResource(planned.getKey()) : found);
-        }
-        return installed;
+  @Override
+  public void apply(HostResourceDiff<BootPacketFilter> diff) throws IOException {
+    if (!diff.add().isEmpty()) {
+      AtomicFile.write(file, diff.add().getFirst().resource().script());
+    } else if (!diff.remove().isEmpty()) {
+      AtomicFile.delete(file);
     }
-
-    @Override
-    public void apply(HostResourceDiff<BootPacketFilter> diff) throws IOException {
-        if (!diff.add().isEmpty()) {
-            AtomicFile.write(file, diff.add().getFirst().resource().script());
-        } else if (!diff.remove().isEmpty()) {
-            AtomicFile.delete(file);
-        }
-    }
+  }
 }

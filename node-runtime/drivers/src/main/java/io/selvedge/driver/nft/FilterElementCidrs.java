@@ -14,82 +14,81 @@ import java.util.List;
  */
 record FilterElementCidrs(List<Cidr> sides) {
 
-    FilterElementCidrs {
-        sides = List.copyOf(sides);
-    }
+  FilterElementCidrs {
+    sides = List.copyOf(sides);
+  }
 
-    static FilterElementCidrs of(Cidr... sides) {
-        return new FilterElementCidrs(List.of(sides));
-    }
+  static FilterElementCidrs of(Cidr... sides) {
+    return new FilterElementCidrs(List.of(sides));
+  }
 
-    boolean isV6() {
-        return sides.getFirst().isV6();
-    }
+  boolean isV6() {
+    return sides.getFirst().isV6();
+  }
 
-    boolean contains(FilterElementCidrs other) {
-        if (isV6() != other.isV6()) {
-            return false;
+  boolean contains(FilterElementCidrs other) {
+    if (isV6() != other.isV6()) {
+      return false;
+    }
+    for (int i = 0; i < sides.size(); i++) {
+      if (!sides.get(i).contains(other.sides.get(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  boolean overlaps(FilterElementCidrs other) {
+    for (int i = 0; i < sides.size(); i++) {
+      if (!sides.get(i).overlaps(other.sides.get(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Returns the sum of the prefix lengths. A smaller sum means that the tuple matches more packets.
+   */
+  int length() {
+    return sides.stream().mapToInt(Cidr::length).sum();
+  }
+
+  /**
+   * Subtracts another tuple from this tuple and returns the remainder as non-overlapping tuples.
+   */
+  List<FilterElementCidrs> without(FilterElementCidrs other) {
+    if (!overlaps(other)) {
+      return List.of(this);
+    }
+    var remainder = new ArrayList<FilterElementCidrs>();
+    var rest = new ArrayList<>(sides);
+    for (int i = 0; i < sides.size(); i++) {
+      while (rest.get(i).length() < other.sides.get(i).length()) {
+        for (var half : halves(rest.get(i))) {
+          if (half.overlaps(other.sides.get(i))) {
+            rest.set(i, half);
+          } else {
+            var piece = new ArrayList<>(rest);
+            piece.set(i, half);
+            remainder.add(new FilterElementCidrs(piece));
+          }
         }
-        for (int i = 0; i < sides.size(); i++) {
-            if (!sides.get(i).contains(other.sides.get(i))) {
-                return false;
-            }
-        }
-        return true;
+      }
     }
+    return remainder;
+  }
 
-    boolean overlaps(FilterElementCidrs other) {
-        for (int i = 0; i < sides.size(); i++) {
-            if (!sides.get(i).overlaps(other.sides.get(i))) {
-                return false;
-            }
-        }
-        return true;
-    }
+  private static List<Cidr> halves(Cidr whole) {
+    int length = whole.length() + 1;
+    byte[] upper = whole.base().bytes().toArray();
+    upper[(length - 1) / 8] |= (byte) (0x80 >> (length - 1) % 8);
+    return List.of(new Cidr(whole.base(), length), new Cidr(IpAddress.of(upper), length));
+  }
 
-    /**
-     * Returns the sum of the prefix lengths. A smaller sum means that the tuple matches more
-     * packets.
-     */
-    int length() {
-        return sides.stream().mapToInt(Cidr::length).sum();
-    }
-
-    /**
-     * Subtracts another tuple from this tuple and returns the remainder as non-overlapping tuples.
-     */
-    List<FilterElementCidrs> without(FilterElementCidrs other) {
-        if (!overlaps(other)) {
-            return List.of(this);
-        }
-        var remainder = new ArrayList<FilterElementCidrs>();
-        var rest = new ArrayList<>(sides);
-        for (int i = 0; i < sides.size(); i++) {
-            while (rest.get(i).length() < other.sides.get(i).length()) {
-                for (var half : halves(rest.get(i))) {
-                    if (half.overlaps(other.sides.get(i))) {
-                        rest.set(i, half);
-                    } else {
-                        var piece = new ArrayList<>(rest);
-                        piece.set(i, half);
-                        remainder.add(new FilterElementCidrs(piece));
-                    }
-                }
-            }
-        }
-        return remainder;
-    }
-
-    private static List<Cidr> halves(Cidr whole) {
-        int length = whole.length() + 1;
-        byte[] upper = whole.base().bytes().toArray();
-        upper[(length - 1) / 8] |= (byte) (0x80 >> (length - 1) % 8);
-        return List.of(new Cidr(whole.base(), length), new Cidr(IpAddress.of(upper), length));
-    }
-
-    /** Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}. */
-    @Override
-    public String toString() {
-        return Texts.join(" . ", sides);
-    }
+  /** Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}. */
+  @Override
+  public String toString() {
+    return Texts.join(" . ", sides);
+  }
 }

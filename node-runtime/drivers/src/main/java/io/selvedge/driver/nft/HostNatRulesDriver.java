@@ -19,42 +19,40 @@ import java.util.TreeMap;
  * Existing connections retain their translations.
  */
 public record HostNatRulesDriver(CommandRunner commands) implements Driver<NodeAddressNatRules> {
-    @Override
-    public String name() {
-        return "nft";
-    }
+  @Override
+  public String name() {
+    return "nft";
+  }
 
-    @Override
-    public List<HostResource> observe() throws IOException {
-        return observe(new TreeMap<>());
-    }
+  @Override
+  public List<HostResource> observe() throws IOException {
+    return observe(new TreeMap<>());
+  }
 
-    @Override
-    public List<HostResource> observe(
-            SortedMap<String, PlannedResource<NodeAddressNatRules>> desired) throws IOException {
-        var found = new ArrayList<HostResource>();
-        try (var nftables = new Nftables(commands)) {
-            var installed = nftables.read(NftTableName.HOST_NAT);
-            if (installed != null) {
-                var planned = desired.firstEntry();
-                boolean current =
-                        planned != null && installed.matches(planned.getValue().resource().table());
-                found.add(
-                        new UnreadableHostResource(
-                                current ? planned.getKey() : "unknown host rules"));
-            }
-        }
-        return found;
+  @Override
+  public List<HostResource> observe(SortedMap<String, PlannedResource<NodeAddressNatRules>> desired)
+      throws IOException {
+    var found = new ArrayList<HostResource>();
+    try (var nftables = new Nftables(commands)) {
+      var installed = nftables.read(NftTableName.HOST_NAT);
+      if (installed != null) {
+        var planned = desired.firstEntry();
+        boolean current =
+            planned != null && installed.matches(planned.getValue().resource().table());
+        found.add(new UnreadableHostResource(current ? planned.getKey() : "unknown host rules"));
+      }
     }
+    return found;
+  }
 
-    @Override
-    public void apply(HostResourceDiff<NodeAddressNatRules> diff) throws IOException {
-        try (var nftables = new Nftables(commands)) {
-            if (!diff.add().isEmpty()) {
-                nftables.replace(diff.add().getFirst().resource().table());
-            } else if (!diff.remove().isEmpty()) {
-                nftables.delete(NftTableName.HOST_NAT);
-            }
-        }
+  @Override
+  public void apply(HostResourceDiff<NodeAddressNatRules> diff) throws IOException {
+    try (var nftables = new Nftables(commands)) {
+      if (!diff.add().isEmpty()) {
+        nftables.replace(diff.add().getFirst().resource().table());
+      } else if (!diff.remove().isEmpty()) {
+        nftables.delete(NftTableName.HOST_NAT);
+      }
     }
+  }
 }

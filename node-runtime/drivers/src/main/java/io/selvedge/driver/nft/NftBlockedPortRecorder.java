@@ -26,123 +26,121 @@ import java.util.regex.Pattern;
  */
 public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
 
-    /** The name of the quota, as it appears in the kernel's notifications. */
-    public static final String QUOTA = "ports";
+  /** The name of the quota, as it appears in the kernel's notifications. */
+  public static final String QUOTA = "ports";
 
-    private static final String PENDING = "pending_ports";
-    private static final String PASSED = "passed_ports";
-    private static final Pattern FORWARD_CHAIN =
-            Pattern.compile(
-                    "(?m)^table (\\w+ \\S+) \\{|chain (\\S+) \\{\\s+type filter hook forward .*");
+  private static final String PENDING = "pending_ports";
+  private static final String PASSED = "passed_ports";
+  private static final Pattern FORWARD_CHAIN =
+      Pattern.compile("(?m)^table (\\w+ \\S+) \\{|chain (\\S+) \\{\\s+type filter hook forward .*");
 
-    private static final Map<Integer, String> PROTOCOLS = Map.of(6, "tcp", 17, "udp", 132, "sctp");
+  private static final Map<Integer, String> PROTOCOLS = Map.of(6, "tcp", 17, "udp", 132, "sctp");
 
-    /**
-     * The destination of connections after DNAT.
-     *
-     * @param protocol the IP protocol number
-     */
-    public record PodPort(IpAddress pod, int protocol, int port) {
+  /**
+   * The destination of connections after DNAT.
+   *
+   * @param protocol the IP protocol number
+   */
+  public record PodPort(IpAddress pod, int protocol, int port) {
 
-        private static PodPort decode(NftElement element) {
-            int size = element.key().size() - 8;
-            var key = ByteBuffer.wrap(element.key().toArray());
-            return new PodPort(
-                    new IpAddress(element.keyPart(0, size)),
-                    Byte.toUnsignedInt(key.get(size)),
-                    key.getChar(size + 4));
-        }
-
-        /** Returns the name of the protocol, in nft(8) syntax. */
-        public String protocolName() {
-            return PROTOCOLS.getOrDefault(protocol, Integer.toString(protocol));
-        }
+    private static PodPort decode(NftElement element) {
+      int size = element.key().size() - 8;
+      var key = ByteBuffer.wrap(element.key().toArray());
+      return new PodPort(
+          new IpAddress(element.keyPart(0, size)),
+          Byte.toUnsignedInt(key.get(size)),
+          key.getChar(size + 4));
     }
 
-    /**
-     * Returns the blocked ports, and installs the rules if they are missing. After this call, the
-     * next connection to a published port depletes a quota, which the kernel announces.
-     */
-    public Set<PodPort> read() throws IOException {
-        try (var nftables = new Nftables(commands)) {
-            var table = table();
-            if (!nftables.isInstalled(table)) {
-                nftables.install(table);
-            }
-            nftables.resetQuota(NftTableName.MONITOR, QUOTA);
-            var blocked = new HashSet<PodPort>();
-            for (int family : List.of(4, 6)) {
-                var pending =
-                        new HashSet<>(nftables.elements(NftTableName.MONITOR, PENDING + family));
-                nftables.elements(NftTableName.MONITOR, PASSED + family).forEach(pending::remove);
-                pending.forEach(element -> blocked.add(PodPort.decode(element)));
-            }
-            return blocked;
-        }
+    /** Returns the name of the protocol, in nft(8) syntax. */
+    public String protocolName() {
+      return PROTOCOLS.getOrDefault(protocol, Integer.toString(protocol));
     }
+  }
 
-    /**
-     * Discards observations that a firewall change has made obsolete: all passed connections, and
-     * the given blocked ports.
-     */
-    public void forget(Collection<PodPort> blocked) throws IOException {
-        try (var nftables = new Nftables(commands)) {
-            var transaction = new NftTransaction();
-            for (int family : List.of(4, 6)) {
-                var pending =
-                        nftables.elements(NftTableName.MONITOR, PENDING + family).stream()
-                                .filter(each -> blocked.contains(PodPort.decode(each)));
-                transaction.deleteElementsIfPresent(
-                        NftTableName.MONITOR, PENDING + family, pending.toList());
-                transaction.flushSet(NftTableName.MONITOR, PASSED + family);
-            }
-            if (nftables.isInstalled(table())) {
-                nftables.commit(transaction);
-            }
-        }
+  /**
+   * Returns the blocked ports, and installs the rules if they are missing. After this call, the
+   * next connection to a published port depletes a quota, which the kernel announces.
+   */
+  public Set<PodPort> read() throws IOException {
+    try (var nftables = new Nftables(commands)) {
+      var table = table();
+      if (!nftables.isInstalled(table)) {
+        nftables.install(table);
+      }
+      nftables.resetQuota(NftTableName.MONITOR, QUOTA);
+      var blocked = new HashSet<PodPort>();
+      for (int family : List.of(4, 6)) {
+        var pending = new HashSet<>(nftables.elements(NftTableName.MONITOR, PENDING + family));
+        nftables.elements(NftTableName.MONITOR, PASSED + family).forEach(pending::remove);
+        pending.forEach(element -> blocked.add(PodPort.decode(element)));
+      }
+      return blocked;
     }
+  }
 
-    /**
-     * Returns the forward chains of other programs for one IP family. Chains whose policy drops
-     * packets come first.
-     */
-    public List<NftPacketTracer.Drop> foreignForwardChains(boolean v6) throws IOException {
-        var chains = new ArrayList<NftPacketTracer.Drop>();
-        var table = "";
-        var line = FORWARD_CHAIN.matcher(new NftCommand(commands).list("chains"));
-        while (line.find()) {
-            if (line.group(1) != null) {
-                table = line.group(1);
-            } else if (table.startsWith("inet ") || table.startsWith(v6 ? "ip6 " : "ip ")) {
-                boolean drops = line.group().contains("policy drop");
-                chains.add(
-                        drops ? 0 : chains.size(),
-                        new NftPacketTracer.Drop(
-                                table, line.group(2), drops ? "its policy or a rule" : "a rule"));
-            }
-        }
-        chains.removeIf(NftPacketTracer.Drop::isManaged);
-        return chains;
+  /**
+   * Discards observations that a firewall change has made obsolete: all passed connections, and the
+   * given blocked ports.
+   */
+  public void forget(Collection<PodPort> blocked) throws IOException {
+    try (var nftables = new Nftables(commands)) {
+      var transaction = new NftTransaction();
+      for (int family : List.of(4, 6)) {
+        var pending =
+            nftables.elements(NftTableName.MONITOR, PENDING + family).stream()
+                .filter(each -> blocked.contains(PodPort.decode(each)));
+        transaction.deleteElementsIfPresent(
+            NftTableName.MONITOR, PENDING + family, pending.toList());
+        transaction.flushSet(NftTableName.MONITOR, PASSED + family);
+      }
+      if (nftables.isInstalled(table())) {
+        nftables.commit(transaction);
+      }
     }
+  }
 
-    private NftTable table() {
-        var table = PacketMonitorTable.builder().quota(QUOTA);
-        for (int family : List.of(4, 6)) {
-            var type =
-                    "type ipv%d_addr . inet_proto . inet_service; flags dynamic; size 1024"
-                            .formatted(family);
-            table.set(PENDING + family, type + "; timeout 10m")
-                    .set(PASSED + family, type + "; timeout 24h");
-        }
-        var published =
-                "ct status dnat oifname \"%s\" iifname != { \"%1$s\", %s } meta iif != 0 meta l4proto { tcp, udp, sctp } goto "
-                        .formatted(bridge, String.join(", ", HostNetworkSettings.TUNNEL_DEVICES));
-        var key = "N { IP daddr . meta l4proto . th dport }";
-        return table.chain(
-                        "port_pending", "update @" + PENDING + key, "quota name \"" + QUOTA + "\"")
-                .chain("port_passed", "update @" + PASSED + key, "delete @" + PENDING + key)
-                .chain("ports_forward", published + "port_pending")
-                .chain("ports_postrouting", published + "port_passed")
-                .build();
+  /**
+   * Returns the forward chains of other programs for one IP family. Chains whose policy drops
+   * packets come first.
+   */
+  public List<NftPacketTracer.Drop> foreignForwardChains(boolean v6) throws IOException {
+    var chains = new ArrayList<NftPacketTracer.Drop>();
+    var table = "";
+    var line = FORWARD_CHAIN.matcher(new NftCommand(commands).list("chains"));
+    while (line.find()) {
+      if (line.group(1) != null) {
+        table = line.group(1);
+      } else if (table.startsWith("inet ") || table.startsWith(v6 ? "ip6 " : "ip ")) {
+        boolean drops = line.group().contains("policy drop");
+        chains.add(
+            drops ? 0 : chains.size(),
+            new NftPacketTracer.Drop(
+                table, line.group(2), drops ? "its policy or a rule" : "a rule"));
+      }
     }
+    chains.removeIf(NftPacketTracer.Drop::isManaged);
+    return chains;
+  }
+
+  private NftTable table() {
+    var table = PacketMonitorTable.builder().quota(QUOTA);
+    for (int family : List.of(4, 6)) {
+      var type =
+          "type ipv%d_addr . inet_proto . inet_service; flags dynamic; size 1024".formatted(family);
+      table
+          .set(PENDING + family, type + "; timeout 10m")
+          .set(PASSED + family, type + "; timeout 24h");
+    }
+    var published =
+        "ct status dnat oifname \"%s\" iifname != { \"%1$s\", %s } meta iif != 0 meta l4proto { tcp, udp, sctp } goto "
+            .formatted(bridge, String.join(", ", HostNetworkSettings.TUNNEL_DEVICES));
+    var key = "N { IP daddr . meta l4proto . th dport }";
+    return table
+        .chain("port_pending", "update @" + PENDING + key, "quota name \"" + QUOTA + "\"")
+        .chain("port_passed", "update @" + PASSED + key, "delete @" + PENDING + key)
+        .chain("ports_forward", published + "port_pending")
+        .chain("ports_postrouting", published + "port_passed")
+        .build();
+  }
 }

@@ -20,110 +20,108 @@ import java.util.stream.Stream;
  * Planned elements may overlap, but those of an nftables interval set must not. Not thread-safe.
  */
 final class NftElementIndex {
-    /** The elements by the name of their set, their first prefix and their last prefix. */
-    private final Map<String, SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>>> bySource =
-            new TreeMap<>();
+  /** The elements by the name of their set, their first prefix and their last prefix. */
+  private final Map<String, SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>>> bySource =
+      new TreeMap<>();
 
-    private final SortedSet<Integer> lengths = new TreeSet<>();
+  private final SortedSet<Integer> lengths = new TreeSet<>();
 
-    void add(NftFilterElement element) {
-        element.tuple().sides().forEach(side -> lengths.add(side.length()));
-        targets(element).put(element.tuple().sides().getLast(), element);
+  void add(NftFilterElement element) {
+    element.tuple().sides().forEach(side -> lengths.add(side.length()));
+    targets(element).put(element.tuple().sides().getLast(), element);
+  }
+
+  /** Removes an element, and returns whether it was present. */
+  boolean remove(NftFilterElement element) {
+    var sides = element.tuple().sides();
+    var targets = targets(element);
+    boolean present = targets.remove(sides.getLast()) != null;
+    if (targets.isEmpty()) {
+      sources(element).remove(sides.getFirst());
     }
+    return present;
+  }
 
-    /** Removes an element, and returns whether it was present. */
-    boolean remove(NftFilterElement element) {
-        var sides = element.tuple().sides();
-        var targets = targets(element);
-        boolean present = targets.remove(sides.getLast()) != null;
-        if (targets.isEmpty()) {
-            sources(element).remove(sides.getFirst());
-        }
-        return present;
-    }
-
-    /**
-     * Extends non-overlapping elements so that they also match the packets of the given elements,
-     * and still do not overlap.
-     *
-     * @param changes receives true for each element that is added, and false for each that is
-     *     removed
-     */
-    void merge(Stream<NftFilterElement> added, BiConsumer<NftFilterElement, Boolean> changes) {
-        added.sorted(Comparator.comparingInt(each -> each.tuple().length()))
-                .forEachOrdered(element -> {
-                    if (covers(element)) {
-                        return;
-                    }
-                    for (var other : overlapping(element)) {
-                        if (element.tuple().contains(other.tuple()) && remove(other)) {
-                            changes.accept(other, false);
-                        }
-                    }
-                    for (var tuple : uncovered(element)) {
-                        var piece = new NftFilterElement(element.set(), tuple);
-                        add(piece);
-                        changes.accept(piece, true);
-                    }
-                });
-    }
-
-    Stream<NftFilterElement> elements() {
-        return bySource.values().stream()
-                .flatMap(sources -> sources.values().stream())
-                .flatMap(targets -> targets.values().stream());
-    }
-
-    /** Returns whether the elements together match every packet that the given element matches. */
-    boolean covers(NftFilterElement element) {
-        var sides = element.tuple().sides();
-        var targets = sources(element).get(sides.getFirst());
-        return (targets != null && targets.containsKey(sides.getLast()))
-                || uncovered(element).isEmpty();
-    }
-
-    private List<FilterElementCidrs> uncovered(NftFilterElement element) {
-        var remaining = List.of(element.tuple());
-        for (var other : overlapping(element)) {
-            remaining =
-                    remaining.stream()
-                            .flatMap(tuple -> tuple.without(other.tuple()).stream())
-                            .toList();
-        }
-        return remaining;
-    }
-
-    private List<NftFilterElement> overlapping(NftFilterElement element) {
-        var sides = element.tuple().sides();
-        var found = new ArrayList<NftFilterElement>();
-        overlapping(
-                sources(element),
-                sides.getFirst(),
-                targets -> overlapping(targets, sides.getLast(), found::add));
-        return found;
-    }
-
-    private <T> void overlapping(SortedMap<Cidr, T> all, Cidr prefix, Consumer<T> each) {
-        for (int length : lengths.headSet(prefix.length())) {
-            var wider = all.get(Cidr.of(prefix.base(), length));
-            if (wider != null) {
-                each.accept(wider);
+  /**
+   * Extends non-overlapping elements so that they also match the packets of the given elements, and
+   * still do not overlap.
+   *
+   * @param changes receives true for each element that is added, and false for each that is removed
+   */
+  void merge(Stream<NftFilterElement> added, BiConsumer<NftFilterElement, Boolean> changes) {
+    added
+        .sorted(Comparator.comparingInt(each -> each.tuple().length()))
+        .forEachOrdered(element -> {
+          if (covers(element)) {
+            return;
+          }
+          for (var other : overlapping(element)) {
+            if (element.tuple().contains(other.tuple()) && remove(other)) {
+              changes.accept(other, false);
             }
-        }
-        for (var entry : all.tailMap(prefix).entrySet()) {
-            if (!prefix.contains(entry.getKey())) {
-                return;
-            }
-            each.accept(entry.getValue());
-        }
-    }
+          }
+          for (var tuple : uncovered(element)) {
+            var piece = new NftFilterElement(element.set(), tuple);
+            add(piece);
+            changes.accept(piece, true);
+          }
+        });
+  }
 
-    private SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>> sources(NftFilterElement element) {
-        return bySource.computeIfAbsent(element.setName(), _ -> new TreeMap<>());
-    }
+  Stream<NftFilterElement> elements() {
+    return bySource.values().stream()
+        .flatMap(sources -> sources.values().stream())
+        .flatMap(targets -> targets.values().stream());
+  }
 
-    private SortedMap<Cidr, NftFilterElement> targets(NftFilterElement element) {
-        return sources(element)
-                .computeIfAbsent(element.tuple().sides().getFirst(), _ -> new TreeMap<>());
+  /** Returns whether the elements together match every packet that the given element matches. */
+  boolean covers(NftFilterElement element) {
+    var sides = element.tuple().sides();
+    var targets = sources(element).get(sides.getFirst());
+    return (targets != null && targets.containsKey(sides.getLast()))
+        || uncovered(element).isEmpty();
+  }
+
+  private List<FilterElementCidrs> uncovered(NftFilterElement element) {
+    var remaining = List.of(element.tuple());
+    for (var other : overlapping(element)) {
+      remaining =
+          remaining.stream().flatMap(tuple -> tuple.without(other.tuple()).stream()).toList();
     }
+    return remaining;
+  }
+
+  private List<NftFilterElement> overlapping(NftFilterElement element) {
+    var sides = element.tuple().sides();
+    var found = new ArrayList<NftFilterElement>();
+    overlapping(
+        sources(element),
+        sides.getFirst(),
+        targets -> overlapping(targets, sides.getLast(), found::add));
+    return found;
+  }
+
+  private <T> void overlapping(SortedMap<Cidr, T> all, Cidr prefix, Consumer<T> each) {
+    for (int length : lengths.headSet(prefix.length())) {
+      var wider = all.get(Cidr.of(prefix.base(), length));
+      if (wider != null) {
+        each.accept(wider);
+      }
+    }
+    for (var entry : all.tailMap(prefix).entrySet()) {
+      if (!prefix.contains(entry.getKey())) {
+        return;
+      }
+      each.accept(entry.getValue());
+    }
+  }
+
+  private SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>> sources(NftFilterElement element) {
+    return bySource.computeIfAbsent(element.setName(), _ -> new TreeMap<>());
+  }
+
+  private SortedMap<Cidr, NftFilterElement> targets(NftFilterElement element) {
+    return sources(element)
+        .computeIfAbsent(element.tuple().sides().getFirst(), _ -> new TreeMap<>());
+  }
 }

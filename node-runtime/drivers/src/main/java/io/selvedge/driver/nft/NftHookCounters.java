@@ -19,124 +19,124 @@ import java.util.Map;
  */
 public final class NftHookCounters implements AutoCloseable {
 
-    private final Nftables nftables;
-    private final NftTableName table;
-    private final List<PacketSelector> selectors;
+  private final Nftables nftables;
+  private final NftTableName table;
+  private final List<PacketSelector> selectors;
 
-    /**
-     * A class of packets to count.
-     *
-     * @param protocol the name of the transport protocol, in nft(8) syntax
-     * @param port the destination port, or 0 for any packet of the protocol
-     * @param discard whether to drop the packets after the last hook, so that they are never sent
-     */
-    public record PacketSelector(Cidr from, Cidr to, String protocol, int port, boolean discard) {
+  /**
+   * A class of packets to count.
+   *
+   * @param protocol the name of the transport protocol, in nft(8) syntax
+   * @param port the destination port, or 0 for any packet of the protocol
+   * @param discard whether to drop the packets after the last hook, so that they are never sent
+   */
+  public record PacketSelector(Cidr from, Cidr to, String protocol, int port, boolean discard) {
 
-        private String match(String prefix) {
-            return "%1$s%2$s saddr %3$s %1$s%2$s daddr %4$s meta l4proto %5$s"
-                    .formatted(prefix, from.isV6() ? "ip6" : "ip", from, to, protocol);
-        }
-
-        private String unchanged() {
-            return match("") + (port == 0 ? "" : " th dport " + port);
-        }
-
-        private String translated() {
-            return "ct direction original ct status snat,dnat " + match("ct original ");
-        }
+    private String match(String prefix) {
+      return "%1$s%2$s saddr %3$s %1$s%2$s daddr %4$s meta l4proto %5$s"
+          .formatted(prefix, from.isV6() ? "ip6" : "ip", from, to, protocol);
     }
 
-    /**
-     * The number of packets of one selector at each checkpoint.
-     *
-     * @param entered the packets that arrived at this host or that this host created
-     * @param forwarded the packets that the kernel routed to another device
-     * @param unchanged the packets that passed the last hook with the selector's addresses
-     * @param translated the packets that passed the last hook after NAT
-     */
-    public record CheckpointCounts(long entered, long forwarded, long unchanged, long translated) {}
-
-    private NftHookCounters(Nftables nftables, NftTableName table, List<PacketSelector> selectors) {
-        this.nftables = nftables;
-        this.table = table;
-        this.selectors = List.copyOf(selectors);
+    private String unchanged() {
+      return match("") + (port == 0 ? "" : " th dport " + port);
     }
 
-    /**
-     * Starts counting. Replaces the table if a killed process has left it on the host.
-     *
-     * @param requireNat the packets to drop after the last hook if NAT has not changed them
-     */
-    public static NftHookCounters open(
-            CommandRunner commands,
-            NftTableName name,
-            List<PacketSelector> selectors,
-            List<PacketSelector> requireNat)
-            throws IOException {
-        var table = NftTable.builder(name);
-        var entered = new ArrayList<String>();
-        var forwarded = new ArrayList<String>();
-        var left = new ArrayList<String>();
-        var discarded = new ArrayList<String>();
-        requireNat.forEach(each -> discarded.add(each.unchanged() + " drop"));
-        for (int i = 0; i < selectors.size(); i++) {
-            var each = selectors.get(i);
-            entered.add(count(table, each.unchanged(), "entered" + i));
-            forwarded.add(count(table, each.unchanged(), "forwarded" + i));
-            left.add(count(table, each.unchanged(), "unchanged" + i));
-            left.add(count(table, each.translated(), "translated" + i));
-            if (each.discard()) {
-                discarded.addAll(List.of(each.unchanged() + " drop", each.translated() + " drop"));
-            }
-        }
-        left.addAll(discarded);
-        // The last chains run after those of NftPacketTracer, so that a trace shows discarded
-        // packets as sent.
-        table.baseChain("prerouting", "filter hook prerouting priority -400", entered)
-                .baseChain("output", "filter hook output priority -400", entered)
-                .baseChain("forward", "filter hook forward priority -400", forwarded)
-                .baseChain("postrouting", "filter hook postrouting priority 410", left)
-                .baseChain("input", "filter hook input priority 410", left);
-        var nftables = new Nftables(commands);
-        try {
-            nftables.replace(table.build());
-        } catch (IOException failed) {
-            nftables.close();
-            throw failed;
-        }
-        return new NftHookCounters(nftables, name, selectors);
+    private String translated() {
+      return "ct direction original ct status snat,dnat " + match("ct original ");
     }
+  }
 
-    private static String count(NftTable.Builder table, String match, String counter) {
-        table.counter(counter);
-        return match + " counter name \"" + counter + "\"";
-    }
+  /**
+   * The number of packets of one selector at each checkpoint.
+   *
+   * @param entered the packets that arrived at this host or that this host created
+   * @param forwarded the packets that the kernel routed to another device
+   * @param unchanged the packets that passed the last hook with the selector's addresses
+   * @param translated the packets that passed the last hook after NAT
+   */
+  public record CheckpointCounts(long entered, long forwarded, long unchanged, long translated) {}
 
-    /** Returns the counts so far, by selector. */
-    public Map<PacketSelector, CheckpointCounts> read() throws IOException {
-        var packets = new HashMap<String, Long>();
-        nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
-        if (packets.isEmpty() && !selectors.isEmpty()) {
-            throw new IOException(
-                    "another program has deleted the nftables table " + table.fullName());
-        }
-        var counts = new LinkedHashMap<PacketSelector, CheckpointCounts>();
-        for (int i = 0; i < selectors.size(); i++) {
-            counts.put(
-                    selectors.get(i),
-                    new CheckpointCounts(
-                            packets.getOrDefault("entered" + i, 0L),
-                            packets.getOrDefault("forwarded" + i, 0L),
-                            packets.getOrDefault("unchanged" + i, 0L),
-                            packets.getOrDefault("translated" + i, 0L)));
-        }
-        return counts;
-    }
+  private NftHookCounters(Nftables nftables, NftTableName table, List<PacketSelector> selectors) {
+    this.nftables = nftables;
+    this.table = table;
+    this.selectors = List.copyOf(selectors);
+  }
 
-    @Override
-    public void close() throws IOException {
-        try (nftables) {
-            nftables.delete(table);
-        }
+  /**
+   * Starts counting. Replaces the table if a killed process has left it on the host.
+   *
+   * @param requireNat the packets to drop after the last hook if NAT has not changed them
+   */
+  public static NftHookCounters open(
+      CommandRunner commands,
+      NftTableName name,
+      List<PacketSelector> selectors,
+      List<PacketSelector> requireNat)
+      throws IOException {
+    var table = NftTable.builder(name);
+    var entered = new ArrayList<String>();
+    var forwarded = new ArrayList<String>();
+    var left = new ArrayList<String>();
+    var discarded = new ArrayList<String>();
+    requireNat.forEach(each -> discarded.add(each.unchanged() + " drop"));
+    for (int i = 0; i < selectors.size(); i++) {
+      var each = selectors.get(i);
+      entered.add(count(table, each.unchanged(), "entered" + i));
+      forwarded.add(count(table, each.unchanged(), "forwarded" + i));
+      left.add(count(table, each.unchanged(), "unchanged" + i));
+      left.add(count(table, each.translated(), "translated" + i));
+      if (each.discard()) {
+        discarded.addAll(List.of(each.unchanged() + " drop", each.translated() + " drop"));
+      }
     }
+    left.addAll(discarded);
+    // The last chains run after those of NftPacketTracer, so that a trace shows discarded
+    // packets as sent.
+    table
+        .baseChain("prerouting", "filter hook prerouting priority -400", entered)
+        .baseChain("output", "filter hook output priority -400", entered)
+        .baseChain("forward", "filter hook forward priority -400", forwarded)
+        .baseChain("postrouting", "filter hook postrouting priority 410", left)
+        .baseChain("input", "filter hook input priority 410", left);
+    var nftables = new Nftables(commands);
+    try {
+      nftables.replace(table.build());
+    } catch (IOException failed) {
+      nftables.close();
+      throw failed;
+    }
+    return new NftHookCounters(nftables, name, selectors);
+  }
+
+  private static String count(NftTable.Builder table, String match, String counter) {
+    table.counter(counter);
+    return match + " counter name \"" + counter + "\"";
+  }
+
+  /** Returns the counts so far, by selector. */
+  public Map<PacketSelector, CheckpointCounts> read() throws IOException {
+    var packets = new HashMap<String, Long>();
+    nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
+    if (packets.isEmpty() && !selectors.isEmpty()) {
+      throw new IOException("another program has deleted the nftables table " + table.fullName());
+    }
+    var counts = new LinkedHashMap<PacketSelector, CheckpointCounts>();
+    for (int i = 0; i < selectors.size(); i++) {
+      counts.put(
+          selectors.get(i),
+          new CheckpointCounts(
+              packets.getOrDefault("entered" + i, 0L),
+              packets.getOrDefault("forwarded" + i, 0L),
+              packets.getOrDefault("unchanged" + i, 0L),
+              packets.getOrDefault("translated" + i, 0L)));
+    }
+    return counts;
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (nftables) {
+      nftables.delete(table);
+    }
+  }
 }

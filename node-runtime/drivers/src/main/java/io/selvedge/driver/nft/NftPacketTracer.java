@@ -31,391 +31,370 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NftPacketTracer {
 
-    /** Serializes traces, because they all use the same table. */
-    private static final Object TABLE_LOCK = new Object();
+  /** Serializes traces, because they all use the same table. */
+  private static final Object TABLE_LOCK = new Object();
 
-    private static final String FORWARD_CHAIN = "forward";
-    private static final String POSTROUTING_CHAIN = "postrouting";
-    private static final String INPUT_CHAIN = "input";
-    private static final Duration TRACE_DURATION = Duration.ofMillis(1_500);
+  private static final String FORWARD_CHAIN = "forward";
+  private static final String POSTROUTING_CHAIN = "postrouting";
+  private static final String INPUT_CHAIN = "input";
+  private static final Duration TRACE_DURATION = Duration.ofMillis(1_500);
 
-    /**
-     * The time that nft(8) needs to start listening for trace events, after which packets are sent.
-     */
-    private static final long MONITOR_STARTUP_NANOS = 200_000_000;
+  /**
+   * The time that nft(8) needs to start listening for trace events, after which packets are sent.
+   */
+  private static final long MONITOR_STARTUP_NANOS = 200_000_000;
 
-    /**
-     * The rule suffix that enables tracing. It is rate-limited because each traced packet produces
-     * many lines of output.
-     */
-    private static final String TRACE_STATEMENT = " limit rate 50/second meta nftrace set 1";
+  /**
+   * The rule suffix that enables tracing. It is rate-limited because each traced packet produces
+   * many lines of output.
+   */
+  private static final String TRACE_STATEMENT = " limit rate 50/second meta nftrace set 1";
 
-    /**
-     * The rules that trace IKE packets but not ESP packets, which are distinguished by the non-ESP
-     * marker (RFC 3948).
-     */
-    private static final List<String> IKE_RULES =
-            Stream.of("dport", "sport")
-                    .flatMap(end ->
-                            Stream.of(
-                                    "udp %s 500".formatted(end),
-                                    "udp %s { 4500, %s } @th,64,32 0"
-                                            .formatted(end, IkeWorkerDaemon.PORTS)))
-                    .map(each -> each + TRACE_STATEMENT)
-                    .toList();
+  /**
+   * The rules that trace IKE packets but not ESP packets, which are distinguished by the non-ESP
+   * marker (RFC 3948).
+   */
+  private static final List<String> IKE_RULES =
+      Stream.of("dport", "sport")
+          .flatMap(end ->
+              Stream.of(
+                  "udp %s 500".formatted(end),
+                  "udp %s { 4500, %s } @th,64,32 0".formatted(end, IkeWorkerDaemon.PORTS)))
+          .map(each -> each + TRACE_STATEMENT)
+          .toList();
 
-    /**
-     * The rule that traces IPv6 neighbor discovery (RFC 4861), which an IP firewall can drop,
-     * unlike ARP.
-     */
-    private static final String NDP_RULE =
-            "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }" + TRACE_STATEMENT;
+  /**
+   * The rule that traces IPv6 neighbor discovery (RFC 4861), which an IP firewall can drop, unlike
+   * ARP.
+   */
+  private static final String NDP_RULE =
+      "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }" + TRACE_STATEMENT;
 
-    /**
-     * Matches one line of {@code nft monitor trace}. The groups are the trace ID, family, table,
-     * chain, event type and details.
-     */
-    private static final Pattern TRACE_LINE =
-            Pattern.compile("trace id (\\w+) (\\w+) (\\S+) (\\S+) (packet:|rule|policy) ?(.*)");
+  /**
+   * Matches one line of {@code nft monitor trace}. The groups are the trace ID, family, table,
+   * chain, event type and details.
+   */
+  private static final Pattern TRACE_LINE =
+      Pattern.compile("trace id (\\w+) (\\w+) (\\S+) (\\S+) (packet:|rule|policy) ?(.*)");
 
-    private static final Pattern ADDRESSES =
-            Pattern.compile(" ip6? saddr (\\S+) ip6? daddr (\\S+) ");
-    private static final Pattern PORTS = Pattern.compile(" udp sport (\\d+) udp dport (\\d+) ");
-    private static final Pattern INPUT_DEVICE = Pattern.compile("\\biif \"([^\"]+)\"");
-    private static final Pattern OUTPUT_DEVICE = Pattern.compile("\\boif \"([^\"]+)\"");
-    private static final Set<String> IKE_PORTS =
-            Stream.concat(
-                            Stream.of(500, 4500),
-                            IkeWorkerDaemon.ALL.stream().map(IkeWorkerDaemon::port))
-                    .map(String::valueOf)
-                    .collect(Collectors.toSet());
+  private static final Pattern ADDRESSES = Pattern.compile(" ip6? saddr (\\S+) ip6? daddr (\\S+) ");
+  private static final Pattern PORTS = Pattern.compile(" udp sport (\\d+) udp dport (\\d+) ");
+  private static final Pattern INPUT_DEVICE = Pattern.compile("\\biif \"([^\"]+)\"");
+  private static final Pattern OUTPUT_DEVICE = Pattern.compile("\\boif \"([^\"]+)\"");
+  private static final Set<String> IKE_PORTS =
+      Stream.concat(Stream.of(500, 4500), IkeWorkerDaemon.ALL.stream().map(IkeWorkerDaemon::port))
+          .map(String::valueOf)
+          .collect(Collectors.toSet());
 
-    /** Matches the values of a counter, and the comment that identifies a rule of Selvedge. */
-    private static final Pattern RULE_NOISE =
-            Pattern.compile(" counter packets \\d+ bytes \\d+| comment \"[0-9a-f]{16}\"");
+  /** Matches the values of a counter, and the comment that identifies a rule of Selvedge. */
+  private static final Pattern RULE_NOISE =
+      Pattern.compile(" counter packets \\d+ bytes \\d+| comment \"[0-9a-f]{16}\"");
 
-    /** Matches a rule or a policy that drops. A policy is followed by the packet's mark, if any. */
-    private static final Pattern DROP_VERDICT =
-            Pattern.compile("(.*) \\(verdict drop\\)|drop\\b.*");
+  /** Matches a rule or a policy that drops. A policy is followed by the packet's mark, if any. */
+  private static final Pattern DROP_VERDICT = Pattern.compile("(.*) \\(verdict drop\\)|drop\\b.*");
 
-    private static final Pattern SNAT_VERDICT =
-            Pattern.compile("(?i)(.*\\b(?:masquerade|snat)\\b.*) \\(verdict accept\\)");
+  private static final Pattern SNAT_VERDICT =
+      Pattern.compile("(?i)(.*\\b(?:masquerade|snat)\\b.*) \\(verdict accept\\)");
 
-    private final CommandRunner commands;
+  private final CommandRunner commands;
 
-    public NftPacketTracer(CommandRunner commands) {
-        this.commands = commands;
-    }
+  public NftPacketTracer(CommandRunner commands) {
+    this.commands = commands;
+  }
 
-    /** The traffic from one IP address to another. */
-    public record Flow(IpAddress from, IpAddress to) {
-        /** Returns the flow in the opposite direction. */
-        public Flow reversed() {
-            return new Flow(to, from);
-        }
-
-        /**
-         * Returns the {@code ip route get} command that shows how the kernel routes this flow.
-         *
-         * @param inputDevice the input device, which is required for forwarded packets; null for
-         *     packets that originate on this host
-         */
-        public String routeGet(@Nullable String inputDevice) {
-            return "ip route get %s from %s%s"
-                    .formatted(to, from, inputDevice == null ? "" : " iif " + inputDevice);
-        }
-
-        private String traceRule() {
-            var family = from.isV6() ? "ip6" : "ip";
-            return "%s saddr %s %s daddr %s".formatted(family, from, family, to) + TRACE_STATEMENT;
-        }
+  /** The traffic from one IP address to another. */
+  public record Flow(IpAddress from, IpAddress to) {
+    /** Returns the flow in the opposite direction. */
+    public Flow reversed() {
+      return new Flow(to, from);
     }
 
     /**
-     * The nftables chain and rule that dropped a packet.
+     * Returns the {@code ip route get} command that shows how the kernel routes this flow.
      *
-     * @param table the family and name of the table, in nft(8) syntax
-     * @param cause a description of the rule or chain policy that dropped the packet
+     * @param inputDevice the input device, which is required for forwarded packets; null for
+     *     packets that originate on this host
      */
-    public record Drop(String table, String chain, String cause) {
-        @Override
-        public String toString() {
-            return "chain %s of table %s (%s)".formatted(chain, table, cause);
-        }
+    public String routeGet(@Nullable String inputDevice) {
+      return "ip route get %s from %s%s"
+          .formatted(to, from, inputDevice == null ? "" : " iif " + inputDevice);
+    }
 
-        /** Returns whether the packet was dropped in one of Selvedge's own tables. */
-        public boolean isManaged() {
-            return table.contains(" selvedge");
-        }
+    private String traceRule() {
+      var family = from.isV6() ? "ip6" : "ip";
+      return "%s saddr %s %s daddr %s".formatted(family, from, family, to) + TRACE_STATEMENT;
+    }
+  }
 
-        /**
-         * Returns an nft command that accepts traffic in both directions between two prefixes, at
-         * the top of the dropping chain. The command uses no sets, because iptables(8) cannot read
-         * a chain that contains a set.
-         */
-        public String allowCommand(Cidr one, Cidr other) {
-            return "nft '%s; %s'".formatted(accept(one, other), accept(other, one));
-        }
+  /**
+   * The nftables chain and rule that dropped a packet.
+   *
+   * @param table the family and name of the table, in nft(8) syntax
+   * @param cause a description of the rule or chain policy that dropped the packet
+   */
+  public record Drop(String table, String chain, String cause) {
+    @Override
+    public String toString() {
+      return "chain %s of table %s (%s)".formatted(chain, table, cause);
+    }
 
-        private String accept(Cidr from, Cidr to) {
-            return "insert rule %1$s %2$s %3$s saddr %4$s %3$s daddr %5$s accept"
-                    .formatted(table, chain, from.isV6() ? "ip6" : "ip", text(from), text(to));
-        }
-
-        private static String text(Cidr cidr) {
-            return cidr.base().toCanonicalString() + "/" + cidr.length();
-        }
+    /** Returns whether the packet was dropped in one of Selvedge's own tables. */
+    public boolean isManaged() {
+      return table.contains(" selvedge");
     }
 
     /**
-     * The trace result for one flow, showing how far its packets got on this host.
-     *
-     * @param seen whether any packet was traced
-     * @param forwarded whether the kernel routed a packet to another device
-     * @param left whether a packet left through that device or was delivered locally
-     * @param inputDevice the input device, or null if the packets originated on this host
-     * @param device the output device that was selected, or null if there was none
-     * @param dropped the rule that dropped a packet, or null if no packet was dropped
+     * Returns an nft command that accepts traffic in both directions between two prefixes, at the
+     * top of the dropping chain. The command uses no sets, because iptables(8) cannot read a chain
+     * that contains a set.
      */
-    public record FlowResult(
-            boolean seen,
-            boolean forwarded,
-            boolean left,
-            @Nullable String inputDevice,
-            @Nullable String device,
-            @Nullable Drop dropped) {
-        static final FlowResult NONE = new FlowResult(false, false, false, null, null, null);
-
-        private FlowResult merge(FlowResult other) {
-            return new FlowResult(
-                    seen || other.seen,
-                    forwarded || other.forwarded,
-                    left || other.left,
-                    inputDevice == null ? other.inputDevice : inputDevice,
-                    device == null ? other.device : device,
-                    dropped == null ? other.dropped : dropped);
-        }
+    public String allowCommand(Cidr one, Cidr other) {
+      return "nft '%s; %s'".formatted(accept(one, other), accept(other, one));
     }
 
+    private String accept(Cidr from, Cidr to) {
+      return "insert rule %1$s %2$s %3$s saddr %4$s %3$s daddr %5$s accept"
+          .formatted(table, chain, from.isV6() ? "ip6" : "ip", text(from), text(to));
+    }
+
+    private static String text(Cidr cidr) {
+      return cidr.base().toCanonicalString() + "/" + cidr.length();
+    }
+  }
+
+  /**
+   * The trace result for one flow, showing how far its packets got on this host.
+   *
+   * @param seen whether any packet was traced
+   * @param forwarded whether the kernel routed a packet to another device
+   * @param left whether a packet left through that device or was delivered locally
+   * @param inputDevice the input device, or null if the packets originated on this host
+   * @param device the output device that was selected, or null if there was none
+   * @param dropped the rule that dropped a packet, or null if no packet was dropped
+   */
+  public record FlowResult(
+      boolean seen,
+      boolean forwarded,
+      boolean left,
+      @Nullable String inputDevice,
+      @Nullable String device,
+      @Nullable Drop dropped) {
+    static final FlowResult NONE = new FlowResult(false, false, false, null, null, null);
+
+    private FlowResult merge(FlowResult other) {
+      return new FlowResult(
+          seen || other.seen,
+          forwarded || other.forwarded,
+          left || other.left,
+          inputDevice == null ? other.inputDevice : inputDevice,
+          device == null ? other.device : device,
+          dropped == null ? other.dropped : dropped);
+    }
+  }
+
+  /**
+   * The results of a packet trace.
+   *
+   * @param flows the results for the traced flows other than IKE
+   * @param ike the results for IKE messages, including those of foreign IKE daemons
+   * @param discovery the rules that dropped IPv6 neighbor discovery, keyed by device
+   */
+  public record Results(
+      Map<Flow, FlowResult> flows, Map<Flow, FlowResult> ike, Map<String, Drop> discovery) {
     /**
-     * The results of a packet trace.
-     *
-     * @param flows the results for the traced flows other than IKE
-     * @param ike the results for IKE messages, including those of foreign IKE daemons
-     * @param discovery the rules that dropped IPv6 neighbor discovery, keyed by device
+     * Returns the flows whose IKE messages were dropped, sorted by address. Messages that
+     * Selvedge's IKE rate limit only delayed are excluded.
      */
-    public record Results(
-            Map<Flow, FlowResult> flows, Map<Flow, FlowResult> ike, Map<String, Drop> discovery) {
-        /**
-         * Returns the flows whose IKE messages were dropped, sorted by address. Messages that
-         * Selvedge's IKE rate limit only delayed are excluded.
-         */
-        public SortedMap<Flow, Drop> droppedIke() {
-            var dropped =
-                    new TreeMap<Flow, Drop>(
-                            Comparator.comparing(Flow::from).thenComparing(Flow::to));
-            ike.forEach((flow, result) -> {
-                var drop = result.dropped();
-                if (drop != null
-                        && !(drop.isManaged() && drop.chain().equals(IkeRateLimit.DELAY_CHAIN))) {
-                    dropped.put(flow, drop);
-                }
+    public SortedMap<Flow, Drop> droppedIke() {
+      var dropped =
+          new TreeMap<Flow, Drop>(Comparator.comparing(Flow::from).thenComparing(Flow::to));
+      ike.forEach((flow, result) -> {
+        var drop = result.dropped();
+        if (drop != null && !(drop.isManaged() && drop.chain().equals(IkeRateLimit.DELAY_CHAIN))) {
+          dropped.put(flow, drop);
+        }
+      });
+      return dropped;
+    }
+
+    /** Returns the trace result for a flow, which is empty if none of its packets were seen. */
+    public FlowResult of(Flow flow) {
+      return flows.getOrDefault(flow, FlowResult.NONE);
+    }
+  }
+
+  /**
+   * Traces the given flows and all IKE messages for 1.5 seconds, while {@code sender} generates
+   * packets on another thread. Concurrent calls run one after the other, because they share the
+   * table.
+   */
+  public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
+    synchronized (TABLE_LOCK) {
+      return traceExclusively(flows, sender);
+    }
+  }
+
+  private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
+    var selected = new ArrayList<>(flows.stream().map(Flow::traceRule).toList());
+    selected.addAll(IKE_RULES);
+    selected.add(NDP_RULE);
+    var table =
+        NftTable.builder(NftTableName.TRACE)
+            .chain("start_trace", selected)
+            .baseChain("prerouting", "filter hook prerouting priority -400", "jump start_trace")
+            .baseChain("output", "filter hook output priority -400", "jump start_trace")
+            .baseChain(FORWARD_CHAIN, "filter hook forward priority -400")
+            .baseChain(POSTROUTING_CHAIN, "filter hook postrouting priority 400")
+            .baseChain(INPUT_CHAIN, "filter hook input priority 400");
+    var withoutIngress = table.build();
+    var uplinks = uplinks();
+    if (!uplinks.isEmpty()) {
+      // Some firewalls drop packets on the uplinks before any other hook.
+      table.baseChain(
+          "uplink_ingress",
+          "filter hook ingress devices = %s priority -500"
+              .formatted(NftTable.anonymousSet(uplinks)),
+          "jump start_trace");
+    }
+    try (var nftables = new Nftables(commands)) {
+      try {
+        nftables.replace(table.build());
+      } catch (NftCommand.RejectedScriptException noIngressHook) {
+        nftables.replace(withoutIngress);
+      }
+      try {
+        Thread.ofVirtual()
+            .name("traced")
+            .start(() -> {
+              LockSupport.parkNanos(MONITOR_STARTUP_NANOS);
+              sender.run();
             });
-            return dropped;
-        }
+        return listen(TRACE_DURATION);
+      } finally {
+        nftables.delete(NftTableName.TRACE);
+      }
+    }
+  }
 
-        /** Returns the trace result for a flow, which is empty if none of its packets were seen. */
-        public FlowResult of(Flow flow) {
-            return flows.getOrDefault(flow, FlowResult.NONE);
-        }
+  /**
+   * Collects the trace events that the kernel emits during the given time, regardless of which rule
+   * enabled tracing.
+   */
+  public Results listen(Duration time) throws IOException {
+    return read(new NftCommand(commands).monitorTrace(time));
+  }
+
+  /** Returns the quoted names of the devices that have a default route. */
+  private Set<String> uplinks() throws IOException {
+    var routes = commands.attempt("ip", "route", "show", "default");
+    return Pattern.compile(" dev (\\S+)")
+        .matcher(routes.stdout())
+        .results()
+        .map(route -> '"' + route.group(1) + '"')
+        .collect(Collectors.toSet());
+  }
+
+  /** Accumulates the trace events of one packet. */
+  private static final class TracedPacket {
+    private final @Nullable Flow flow;
+    private final boolean ike;
+    private final boolean discovery;
+    private final Set<String> visitedChains = new HashSet<>();
+    private @Nullable String inputDevice;
+    private @Nullable String device;
+    private @Nullable Drop dropped;
+
+    TracedPacket(String header) {
+      var addresses = ADDRESSES.matcher(header);
+      flow =
+          addresses.find()
+              ? new Flow(IpAddress.parse(addresses.group(1)), IpAddress.parse(addresses.group(2)))
+              : null;
+      discovery = header.contains(" icmpv6 type nd-neighbor-");
+      var ports = PORTS.matcher(header);
+      ike =
+          ports.find()
+              && (IKE_PORTS.contains(ports.group(1)) || IKE_PORTS.contains(ports.group(2)));
+    }
+
+    void recordDevices(String header) {
+      var in = INPUT_DEVICE.matcher(header);
+      if (inputDevice == null && in.find()) {
+        inputDevice = in.group(1);
+      }
+      var out = OUTPUT_DEVICE.matcher(header);
+      if (out.find()) {
+        device = out.group(1);
+      }
     }
 
     /**
-     * Traces the given flows and all IKE messages for 1.5 seconds, while {@code sender} generates
-     * packets on another thread. Concurrent calls run one after the other, because they share the
-     * table.
+     * Returns the effective verdict of a trace line. Foreign SNAT on a tunnel device is reported as
+     * a drop, because the tunnel does not accept the rewritten source address.
      */
-    public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
-        synchronized (TABLE_LOCK) {
-            return traceExclusively(flows, sender);
-        }
+    String effectiveVerdict(String table, String details) {
+      var translates = SNAT_VERDICT.matcher(details);
+      boolean tunnelled = device != null && device.startsWith("ipsec");
+      return tunnelled && !table.contains(" selvedge") && translates.matches()
+          ? translates.group(1) + " (verdict drop)"
+          : details;
     }
 
-    private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
-        var selected = new ArrayList<>(flows.stream().map(Flow::traceRule).toList());
-        selected.addAll(IKE_RULES);
-        selected.add(NDP_RULE);
-        var table =
-                NftTable.builder(NftTableName.TRACE)
-                        .chain("start_trace", selected)
-                        .baseChain(
-                                "prerouting",
-                                "filter hook prerouting priority -400",
-                                "jump start_trace")
-                        .baseChain("output", "filter hook output priority -400", "jump start_trace")
-                        .baseChain(FORWARD_CHAIN, "filter hook forward priority -400")
-                        .baseChain(POSTROUTING_CHAIN, "filter hook postrouting priority 400")
-                        .baseChain(INPUT_CHAIN, "filter hook input priority 400");
-        var withoutIngress = table.build();
-        var uplinks = uplinks();
-        if (!uplinks.isEmpty()) {
-            // Some firewalls drop packets on the uplinks before any other hook.
-            table.baseChain(
-                    "uplink_ingress",
-                    "filter hook ingress devices = %s priority -500"
-                            .formatted(NftTable.anonymousSet(uplinks)),
-                    "jump start_trace");
-        }
-        try (var nftables = new Nftables(commands)) {
-            try {
-                nftables.replace(table.build());
-            } catch (NftCommand.RejectedScriptException noIngressHook) {
-                nftables.replace(withoutIngress);
-            }
-            try {
-                Thread.ofVirtual()
-                        .name("traced")
-                        .start(() -> {
-                            LockSupport.parkNanos(MONITOR_STARTUP_NANOS);
-                            sender.run();
-                        });
-                return listen(TRACE_DURATION);
-            } finally {
-                nftables.delete(NftTableName.TRACE);
-            }
-        }
+    FlowResult result() {
+      return new FlowResult(
+          true,
+          visitedChains.contains(FORWARD_CHAIN),
+          visitedChains.contains(POSTROUTING_CHAIN) || visitedChains.contains(INPUT_CHAIN),
+          inputDevice,
+          device,
+          dropped);
     }
+  }
 
-    /**
-     * Collects the trace events that the kernel emits during the given time, regardless of which
-     * rule enabled tracing.
-     */
-    public Results listen(Duration time) throws IOException {
-        return read(new NftCommand(commands).monitorTrace(time));
+  static Results read(List<String> lines) {
+    var packets = new HashMap<String, TracedPacket>();
+    for (var line : lines) {
+      var match = TRACE_LINE.matcher(line);
+      if (match.matches()) {
+        var details = match.group(6);
+        var packet = packets.computeIfAbsent(match.group(1), _ -> new TracedPacket(details));
+        var table = match.group(2) + " " + match.group(3);
+        if (match.group(5).equals("packet:")) {
+          packet.recordDevices(details);
+        }
+        if (table.equals(NftTableName.TRACE.fullName())) {
+          packet.visitedChains.add(match.group(4));
+        } else if (packet.dropped == null && !match.group(5).equals("packet:")) {
+          boolean policy = match.group(5).equals("policy");
+          packet.dropped =
+              dropped(table, match.group(4), policy, packet.effectiveVerdict(table, details));
+        }
+      }
     }
-
-    /** Returns the quoted names of the devices that have a default route. */
-    private Set<String> uplinks() throws IOException {
-        var routes = commands.attempt("ip", "route", "show", "default");
-        return Pattern.compile(" dev (\\S+)")
-                .matcher(routes.stdout())
-                .results()
-                .map(route -> '"' + route.group(1) + '"')
-                .collect(Collectors.toSet());
+    var flows = new HashMap<Flow, FlowResult>();
+    var ike = new HashMap<Flow, FlowResult>();
+    var discovery = new HashMap<String, Drop>();
+    for (var packet : packets.values()) {
+      if (packet.discovery) {
+        var device = packet.inputDevice == null ? packet.device : packet.inputDevice;
+        if (device != null && packet.dropped != null) {
+          discovery.put(device, packet.dropped);
+        }
+      } else if (packet.flow != null) {
+        (packet.ike ? ike : flows).merge(packet.flow, packet.result(), FlowResult::merge);
+      }
     }
+    return new Results(Map.copyOf(flows), Map.copyOf(ike), Map.copyOf(discovery));
+  }
 
-    /** Accumulates the trace events of one packet. */
-    private static final class TracedPacket {
-        private final @Nullable Flow flow;
-        private final boolean ike;
-        private final boolean discovery;
-        private final Set<String> visitedChains = new HashSet<>();
-        private @Nullable String inputDevice;
-        private @Nullable String device;
-        private @Nullable Drop dropped;
-
-        TracedPacket(String header) {
-            var addresses = ADDRESSES.matcher(header);
-            flow =
-                    addresses.find()
-                            ? new Flow(
-                                    IpAddress.parse(addresses.group(1)),
-                                    IpAddress.parse(addresses.group(2)))
-                            : null;
-            discovery = header.contains(" icmpv6 type nd-neighbor-");
-            var ports = PORTS.matcher(header);
-            ike =
-                    ports.find()
-                            && (IKE_PORTS.contains(ports.group(1))
-                                    || IKE_PORTS.contains(ports.group(2)));
-        }
-
-        void recordDevices(String header) {
-            var in = INPUT_DEVICE.matcher(header);
-            if (inputDevice == null && in.find()) {
-                inputDevice = in.group(1);
-            }
-            var out = OUTPUT_DEVICE.matcher(header);
-            if (out.find()) {
-                device = out.group(1);
-            }
-        }
-
-        /**
-         * Returns the effective verdict of a trace line. Foreign SNAT on a tunnel device is
-         * reported as a drop, because the tunnel does not accept the rewritten source address.
-         */
-        String effectiveVerdict(String table, String details) {
-            var translates = SNAT_VERDICT.matcher(details);
-            boolean tunnelled = device != null && device.startsWith("ipsec");
-            return tunnelled && !table.contains(" selvedge") && translates.matches()
-                    ? translates.group(1) + " (verdict drop)"
-                    : details;
-        }
-
-        FlowResult result() {
-            return new FlowResult(
-                    true,
-                    visitedChains.contains(FORWARD_CHAIN),
-                    visitedChains.contains(POSTROUTING_CHAIN)
-                            || visitedChains.contains(INPUT_CHAIN),
-                    inputDevice,
-                    device,
-                    dropped);
-        }
+  private static @Nullable Drop dropped(
+      String table, String chain, boolean policy, String details) {
+    var drops = DROP_VERDICT.matcher(details);
+    if (!drops.matches()) {
+      return null;
     }
-
-    static Results read(List<String> lines) {
-        var packets = new HashMap<String, TracedPacket>();
-        for (var line : lines) {
-            var match = TRACE_LINE.matcher(line);
-            if (match.matches()) {
-                var details = match.group(6);
-                var packet =
-                        packets.computeIfAbsent(match.group(1), _ -> new TracedPacket(details));
-                var table = match.group(2) + " " + match.group(3);
-                if (match.group(5).equals("packet:")) {
-                    packet.recordDevices(details);
-                }
-                if (table.equals(NftTableName.TRACE.fullName())) {
-                    packet.visitedChains.add(match.group(4));
-                } else if (packet.dropped == null && !match.group(5).equals("packet:")) {
-                    boolean policy = match.group(5).equals("policy");
-                    packet.dropped =
-                            dropped(
-                                    table,
-                                    match.group(4),
-                                    policy,
-                                    packet.effectiveVerdict(table, details));
-                }
-            }
-        }
-        var flows = new HashMap<Flow, FlowResult>();
-        var ike = new HashMap<Flow, FlowResult>();
-        var discovery = new HashMap<String, Drop>();
-        for (var packet : packets.values()) {
-            if (packet.discovery) {
-                var device = packet.inputDevice == null ? packet.device : packet.inputDevice;
-                if (device != null && packet.dropped != null) {
-                    discovery.put(device, packet.dropped);
-                }
-            } else if (packet.flow != null) {
-                (packet.ike ? ike : flows).merge(packet.flow, packet.result(), FlowResult::merge);
-            }
-        }
-        return new Results(Map.copyOf(flows), Map.copyOf(ike), Map.copyOf(discovery));
-    }
-
-    private static @Nullable Drop dropped(
-            String table, String chain, boolean policy, String details) {
-        var drops = DROP_VERDICT.matcher(details);
-        if (!drops.matches()) {
-            return null;
-        }
-        var rule =
-                policy
-                        ? "its policy"
-                        : "rule '" + RULE_NOISE.matcher(drops.group(1)).replaceAll("") + "'";
-        return new Drop(table, chain, rule);
-    }
+    var rule =
+        policy ? "its policy" : "rule '" + RULE_NOISE.matcher(drops.group(1)).replaceAll("") + "'";
+    return new Drop(table, chain, rule);
+  }
 }

@@ -29,283 +29,276 @@ import org.slf4j.LoggerFactory;
  * is unavailable, and other checks must detect the problem.
  */
 public enum NftQuotaTrafficAlarm {
-    /**
-     * Fires when a packet passes a tunnel, unless it is a probe of a tunnel or from a cloud agent,
-     * or is exempted by {@link #exemptions}. After it has fired, packets skip its rules until it is
-     * armed again.
-     */
-    TRAFFIC,
+  /**
+   * Fires when a packet passes a tunnel, unless it is a probe of a tunnel or from a cloud agent, or
+   * is exempted by {@link #exemptions}. After it has fired, packets skip its rules until it is
+   * armed again.
+   */
+  TRAFFIC,
 
-    /** Fires when a pod retransmits the SYN of a TCP connection through a tunnel. */
-    UNANSWERED,
+  /** Fires when a pod retransmits the SYN of a TCP connection through a tunnel. */
+  UNANSWERED,
 
-    /**
-     * Fires when this host appears to drop the pings that it should relay from one tunnel to
-     * another. The sign is a ping that arrives although the previous ping between the same
-     * addresses never left the host. The alarm also covers the probes from cloud agents to edges,
-     * which it recognizes by {@link #AGENT_PROBE_BYTES}. Other pings of cloud pods are ignored,
-     * because a NetworkPolicy may drop them.
-     *
-     * <p>Such pings are then traced through nftables until one leaves the host. The trace rule is
-     * added only after the alarm fires, because any trace rule adds overhead to every chain on the
-     * host.
-     */
-    UNRELAYED;
+  /**
+   * Fires when this host appears to drop the pings that it should relay from one tunnel to another.
+   * The sign is a ping that arrives although the previous ping between the same addresses never
+   * left the host. The alarm also covers the probes from cloud agents to edges, which it recognizes
+   * by {@link #AGENT_PROBE_BYTES}. Other pings of cloud pods are ignored, because a NetworkPolicy
+   * may drop them.
+   *
+   * <p>Such pings are then traced through nftables until one leaves the host. The trace rule is
+   * added only after the alarm fires, because any trace rule adds overhead to every chain on the
+   * host.
+   */
+  UNRELAYED;
 
-    /**
-     * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and
-     * IPv6 length fields that {@link #UNRELAYED} matches.
-     */
-    public static final int AGENT_PROBE_BYTES = 5;
+  /**
+   * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and IPv6
+   * length fields that {@link #UNRELAYED} matches.
+   */
+  public static final int AGENT_PROBE_BYTES = 5;
 
-    /** Recognizes the health probes in end-to-end tunnels by their size, for IPv4 and IPv6. */
-    private static final String END_TO_END_PROBES =
-            "udp dport %d udp length { 128, 148 }".formatted(HostNetworkSettings.END_TO_END_PORT);
+  /** Recognizes the health probes in end-to-end tunnels by their size, for IPv4 and IPv6. */
+  private static final String END_TO_END_PROBES =
+      "udp dport %d udp length { 128, 148 }".formatted(HostNetworkSettings.END_TO_END_PORT);
 
-    private static final String END_TO_END_IKE =
-            "udp dport %d @th,64,32 0".formatted(HostNetworkSettings.END_TO_END_PORT);
+  private static final String END_TO_END_IKE =
+      "udp dport %d @th,64,32 0".formatted(HostNetworkSettings.END_TO_END_PORT);
 
-    private static final Logger LOG = LoggerFactory.getLogger(NftQuotaTrafficAlarm.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NftQuotaTrafficAlarm.class);
 
-    /**
-     * The minimum interval between two alarms. Without it, a pod that repeatedly connects to a
-     * nonexistent destination would trigger the alarm constantly.
-     */
-    private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
+  /**
+   * The minimum interval between two alarms. Without it, a pod that repeatedly connects to a
+   * nonexistent destination would trigger the alarm constantly.
+   */
+  private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
 
-    /**
-     * The delay before the alarm's rules are reinstalled, because the program that deleted them may
-     * still be making changes.
-     */
-    private static final Duration REARM_DELAY = Duration.ofSeconds(5);
+  /**
+   * The delay before the alarm's rules are reinstalled, because the program that deleted them may
+   * still be making changes.
+   */
+  private static final Duration REARM_DELAY = Duration.ofSeconds(5);
 
-    /** Returns the name of the alarm's quota, as it appears in the kernel's notifications. */
-    public String quota() {
-        return EnumNames.lower(this);
+  /** Returns the name of the alarm's quota, as it appears in the kernel's notifications. */
+  public String quota() {
+    return EnumNames.lower(this);
+  }
+
+  private NftTable table(@Nullable Plan plan, boolean fired) {
+    var table = PacketMonitorTable.builder().quota(quota());
+    var deplete = "quota name \"%s\"".formatted(quota());
+    return (switch (this) {
+          case TRAFFIC -> addTrafficChains(table, exemptions(plan), fired, deplete);
+          case UNANSWERED ->
+              table.chain(
+                  "unanswered",
+                  "tcp flags & (syn | ack) == syn oifname %s ct status confirmed %s"
+                      .formatted(PacketMonitorTable.TUNNELS, deplete));
+          case UNRELAYED -> addRelayChains(table, fired, deplete);
+        })
+        .build();
+  }
+
+  private static NftTable.Builder addTrafficChains(
+      NftTable.Builder table, List<String> exemptions, boolean fired, String deplete) {
+    var rules =
+        new ArrayList<>(
+            List.of(
+                "IP dscp 0x05 return",
+                "ip6 daddr ff00::/8 return",
+                "meta l4proto icmp ip length 33 return",
+                "meta l4proto icmpv6 ip6 length 13 return"));
+    rules.addAll(exemptions);
+    rules.add(deplete);
+    var devices = new ArrayList<>(HostNetworkSettings.TUNNEL_DEVICES);
+    devices.add(HostNetworkSettings.OVERLAY_DEVICE);
+    var jump = NftTable.anonymousSet(devices) + " jump traffic";
+    List<String> in = fired ? List.of() : List.of("iifname " + jump);
+    return table
+        .chain("traffic", rules)
+        .chain("traffic_in", in)
+        .chain("traffic_out", fired ? List.of() : List.of("oifname " + jump))
+        .baseChain("input", "filter hook input priority -400", in);
+  }
+
+  private static NftTable.Builder addRelayChains(
+      NftTable.Builder table, boolean fired, String deplete) {
+    for (int family : List.of(4, 6)) {
+      table.set(
+          "pending_pings" + family,
+          "type ipv%d_addr . ipv%1$d_addr; flags dynamic; timeout 1m; size 1024".formatted(family));
+      if (!fired) {
+        table.elements("pending_pings" + family, List.of());
+      }
     }
+    var pings =
+        Stream.of(
+            "icmp type echo-request iifname %1$s oifname %1$s",
+            "icmpv6 type echo-request iifname %1$s oifname %1$s",
+            END_TO_END_PROBES + " iifname %1$s oifname %1$s",
+            END_TO_END_IKE + " iifname %1$s oifname %1$s",
+            "icmp type echo-request ip length 33 oifname %s",
+            "icmpv6 type echo-request ip6 length 13 oifname %s",
+            "icmp type echo-reply ip length 33 iifname %s ct state established",
+            "icmpv6 type echo-reply ip6 length 13 iifname %s ct state established");
+    return table
+        .chain(
+            "unrelayed",
+            fired ? List.of("limit rate 10/second meta nftrace set 1") : List.of(deplete))
+        .chain(
+            "relayed_ping",
+            "IP saddr . IP daddr @pending_pingsN jump unrelayed",
+            "update @pending_pingsN { IP saddr . IP daddr }")
+        .chain(
+            "unrelayed_forward",
+            pings
+                .map(match -> match.formatted(PacketMonitorTable.TUNNELS) + " goto relayed_ping")
+                .toList())
+        .chain(
+            "unrelayed_postrouting",
+            "udp dport %d delete @pending_pingsN { IP saddr . IP daddr }"
+                .formatted(HostNetworkSettings.END_TO_END_PORT),
+            "icmp type { echo-request, echo-reply } delete @pending_pings4 { ip saddr . ip daddr }",
+            "icmpv6 type { echo-request, echo-reply } delete @pending_pings6 { ip6 saddr . ip6"
+                + " daddr }");
+  }
 
-    private NftTable table(@Nullable Plan plan, boolean fired) {
-        var table = PacketMonitorTable.builder().quota(quota());
-        var deplete = "quota name \"%s\"".formatted(quota());
-        return (switch (this) {
-                    case TRAFFIC -> addTrafficChains(table, exemptions(plan), fired, deplete);
-                    case UNANSWERED ->
-                            table.chain(
-                                    "unanswered",
-                                    "tcp flags & (syn | ack) == syn oifname %s ct status confirmed %s"
-                                            .formatted(PacketMonitorTable.TUNNELS, deplete));
-                    case UNRELAYED -> addRelayChains(table, fired, deplete);
-                })
-                .build();
+  /**
+   * Arms the alarm by installing its rules after a short delay.
+   *
+   * @param plan supplies the current plan, or null, each time that the rules are installed
+   * @param listener runs on its own thread when the alarm fires; the quota is not reset until the
+   *     listener returns
+   */
+  public ArmedAlarm arm(CommandRunner commands, Supplier<@Nullable Plan> plan, Runnable listener) {
+    return arm(commands, plan, REARM_DELAY, listener);
+  }
+
+  /** Returns the rules that exempt the agent's own traffic and that of the probe pod. */
+  private static List<String> exemptions(@Nullable Plan plan) {
+    var rules = new ArrayList<String>();
+    if (plan == null) {
+      return rules;
     }
-
-    private static NftTable.Builder addTrafficChains(
-            NftTable.Builder table, List<String> exemptions, boolean fired, String deplete) {
-        var rules =
-                new ArrayList<>(
-                        List.of(
-                                "IP dscp 0x05 return",
-                                "ip6 daddr ff00::/8 return",
-                                "meta l4proto icmp ip length 33 return",
-                                "meta l4proto icmpv6 ip6 length 13 return"));
-        rules.addAll(exemptions);
-        rules.add(deplete);
-        var devices = new ArrayList<>(HostNetworkSettings.TUNNEL_DEVICES);
-        devices.add(HostNetworkSettings.OVERLAY_DEVICE);
-        var jump = NftTable.anonymousSet(devices) + " jump traffic";
-        List<String> in = fired ? List.of() : List.of("iifname " + jump);
-        return table.chain("traffic", rules)
-                .chain("traffic_in", in)
-                .chain("traffic_out", fired ? List.of() : List.of("oifname " + jump))
-                .baseChain("input", "filter hook input priority -400", in);
+    for (var planned : plan.filter().values()) {
+      if (planned.resource() instanceof FilterResource.FabricCidr(var cidr)) {
+        rules.add(
+            NftTable.forFamily("IP saddr %s IP daddr %1$s return".formatted(cidr), cidr.isV6()));
+      }
     }
-
-    private static NftTable.Builder addRelayChains(
-            NftTable.Builder table, boolean fired, String deplete) {
-        for (int family : List.of(4, 6)) {
-            table.set(
-                    "pending_pings" + family,
-                    "type ipv%d_addr . ipv%1$d_addr; flags dynamic; timeout 1m; size 1024"
-                            .formatted(family));
-            if (!fired) {
-                table.elements("pending_pings" + family, List.of());
-            }
+    for (var planned : plan.ip().values()) {
+      if (planned.resource() instanceof IpResource.ProbeNetns(_, var cidrs)) {
+        for (var cidr : cidrs) {
+          for (var side : List.of("saddr", "daddr")) {
+            rules.add(
+                NftTable.forFamily(
+                    "IP %s %s return".formatted(side, cidr.probeAddress()), cidr.isV6()));
+          }
         }
-        var pings =
-                Stream.of(
-                        "icmp type echo-request iifname %1$s oifname %1$s",
-                        "icmpv6 type echo-request iifname %1$s oifname %1$s",
-                        END_TO_END_PROBES + " iifname %1$s oifname %1$s",
-                        END_TO_END_IKE + " iifname %1$s oifname %1$s",
-                        "icmp type echo-request ip length 33 oifname %s",
-                        "icmpv6 type echo-request ip6 length 13 oifname %s",
-                        "icmp type echo-reply ip length 33 iifname %s ct state established",
-                        "icmpv6 type echo-reply ip6 length 13 iifname %s ct state established");
-        return table.chain(
-                        "unrelayed",
-                        fired
-                                ? List.of("limit rate 10/second meta nftrace set 1")
-                                : List.of(deplete))
-                .chain(
-                        "relayed_ping",
-                        "IP saddr . IP daddr @pending_pingsN jump unrelayed",
-                        "update @pending_pingsN { IP saddr . IP daddr }")
-                .chain(
-                        "unrelayed_forward",
-                        pings.map(match ->
-                                        match.formatted(PacketMonitorTable.TUNNELS)
-                                                + " goto relayed_ping")
-                                .toList())
-                .chain(
-                        "unrelayed_postrouting",
-                        "udp dport %d delete @pending_pingsN { IP saddr . IP daddr }"
-                                .formatted(HostNetworkSettings.END_TO_END_PORT),
-                        "icmp type { echo-request, echo-reply } delete @pending_pings4 { ip saddr . ip daddr }",
-                        "icmpv6 type { echo-request, echo-reply } delete @pending_pings6 { ip6 saddr . ip6 daddr }");
+      }
+    }
+    return rules;
+  }
+
+  ArmedAlarm arm(
+      CommandRunner commands,
+      Supplier<@Nullable Plan> plan,
+      Duration rearmDelay,
+      Runnable listener) {
+    var armed = new ArmedAlarm(commands, plan, rearmDelay, listener);
+    armed.rearm();
+    return armed;
+  }
+
+  /** A quota alarm that has been armed on a host. Thread-safe. */
+  public final class ArmedAlarm {
+    private final CommandRunner commands;
+    private final Supplier<@Nullable Plan> plan;
+    private final Duration rearmDelay;
+    private final Runnable listener;
+    private final AtomicBoolean rearmScheduled = new AtomicBoolean();
+    private final AtomicBoolean firing = new AtomicBoolean();
+    private volatile boolean installed;
+    private volatile Backoff retry = Backoff.between(Duration.ofSeconds(1), Duration.ofHours(1));
+    private volatile long nextArmAt = System.nanoTime();
+
+    private ArmedAlarm(
+        CommandRunner commands,
+        Supplier<@Nullable Plan> plan,
+        Duration rearmDelay,
+        Runnable listener) {
+      this.commands = commands;
+      this.plan = plan;
+      this.rearmDelay = rearmDelay;
+      this.listener = listener;
+    }
+
+    /** Fires the alarm. Call this when the kernel reports that the alarm's quota is depleted. */
+    public void fire() {
+      if (firing.compareAndSet(false, true)) {
+        Thread.ofVirtual().name("alarm-" + quota()).start(this::runListener);
+      }
+    }
+
+    /** Returns whether the last attempt to install the alarm's rules has succeeded. */
+    public boolean isInstalled() {
+      return installed;
+    }
+
+    private void runListener() {
+      try {
+        if (NftQuotaTrafficAlarm.this == UNRELAYED) {
+          install(true);
+        }
+        listener.run();
+        if (NftQuotaTrafficAlarm.this == TRAFFIC) {
+          install(true);
+        }
+      } finally {
+        firing.set(false);
+        rearm();
+      }
     }
 
     /**
-     * Arms the alarm by installing its rules after a short delay.
-     *
-     * @param plan supplies the current plan, or null, each time that the rules are installed
-     * @param listener runs on its own thread when the alarm fires; the quota is not reset until the
-     *     listener returns
+     * Schedules the alarm's rules to be reinstalled, for example because another program may have
+     * deleted them.
      */
-    public ArmedAlarm arm(
-            CommandRunner commands, Supplier<@Nullable Plan> plan, Runnable listener) {
-        return arm(commands, plan, REARM_DELAY, listener);
-    }
-
-    /** Returns the rules that exempt the agent's own traffic and that of the probe pod. */
-    private static List<String> exemptions(@Nullable Plan plan) {
-        var rules = new ArrayList<String>();
-        if (plan == null) {
-            return rules;
-        }
-        for (var planned : plan.filter().values()) {
-            if (planned.resource() instanceof FilterResource.FabricCidr(var cidr)) {
-                rules.add(
-                        NftTable.forFamily(
-                                "IP saddr %s IP daddr %1$s return".formatted(cidr), cidr.isV6()));
-            }
-        }
-        for (var planned : plan.ip().values()) {
-            if (planned.resource() instanceof IpResource.ProbeNetns(_, var cidrs)) {
-                for (var cidr : cidrs) {
-                    for (var side : List.of("saddr", "daddr")) {
-                        rules.add(
-                                NftTable.forFamily(
-                                        "IP %s %s return".formatted(side, cidr.probeAddress()),
-                                        cidr.isV6()));
-                    }
+    public void rearm() {
+      if (rearmScheduled.compareAndSet(false, true)) {
+        long delayNanos = Math.max(nextArmAt - System.nanoTime(), rearmDelay.toNanos());
+        Thread.ofVirtual()
+            .name("alarm-" + quota())
+            .start(() -> {
+              LockSupport.parkNanos(delayNanos);
+              nextArmAt = System.nanoTime() + MIN_ALARM_INTERVAL.toNanos();
+              rearmScheduled.set(false);
+              if (!firing.get()) {
+                installed = install(false);
+                retry = installed ? retry.reset() : retry.doubled();
+                if (!installed) {
+                  nextArmAt = System.nanoTime() + retry.pause().toNanos();
+                  rearm();
                 }
-            }
-        }
-        return rules;
+              }
+            });
+      }
     }
 
-    ArmedAlarm arm(
-            CommandRunner commands,
-            Supplier<@Nullable Plan> plan,
-            Duration rearmDelay,
-            Runnable listener) {
-        var armed = new ArmedAlarm(commands, plan, rearmDelay, listener);
-        armed.rearm();
-        return armed;
+    private boolean install(boolean fired) {
+      try (var nftables = new Nftables(commands)) {
+        nftables.install(table(plan.get(), fired));
+        if (!fired) {
+          nftables.resetQuota(NftTableName.MONITOR, quota());
+        }
+        return true;
+      } catch (IOException failed) {
+        LOG.atInfo().log(
+            "failed to install the optional nftables rules of the alarm '{}', will retry: {}",
+            quota(),
+            failed.getMessage());
+        return false;
+      }
     }
-
-    /** A quota alarm that has been armed on a host. Thread-safe. */
-    public final class ArmedAlarm {
-        private final CommandRunner commands;
-        private final Supplier<@Nullable Plan> plan;
-        private final Duration rearmDelay;
-        private final Runnable listener;
-        private final AtomicBoolean rearmScheduled = new AtomicBoolean();
-        private final AtomicBoolean firing = new AtomicBoolean();
-        private volatile boolean installed;
-        private volatile Backoff retry =
-                Backoff.between(Duration.ofSeconds(1), Duration.ofHours(1));
-        private volatile long nextArmAt = System.nanoTime();
-
-        private ArmedAlarm(
-                CommandRunner commands,
-                Supplier<@Nullable Plan> plan,
-                Duration rearmDelay,
-                Runnable listener) {
-            this.commands = commands;
-            this.plan = plan;
-            this.rearmDelay = rearmDelay;
-            this.listener = listener;
-        }
-
-        /**
-         * Fires the alarm. Call this when the kernel reports that the alarm's quota is depleted.
-         */
-        public void fire() {
-            if (firing.compareAndSet(false, true)) {
-                Thread.ofVirtual().name("alarm-" + quota()).start(this::runListener);
-            }
-        }
-
-        /** Returns whether the last attempt to install the alarm's rules has succeeded. */
-        public boolean isInstalled() {
-            return installed;
-        }
-
-        private void runListener() {
-            try {
-                if (NftQuotaTrafficAlarm.this == UNRELAYED) {
-                    install(true);
-                }
-                listener.run();
-                if (NftQuotaTrafficAlarm.this == TRAFFIC) {
-                    install(true);
-                }
-            } finally {
-                firing.set(false);
-                rearm();
-            }
-        }
-
-        /**
-         * Schedules the alarm's rules to be reinstalled, for example because another program may
-         * have deleted them.
-         */
-        public void rearm() {
-            if (rearmScheduled.compareAndSet(false, true)) {
-                long delayNanos = Math.max(nextArmAt - System.nanoTime(), rearmDelay.toNanos());
-                Thread.ofVirtual()
-                        .name("alarm-" + quota())
-                        .start(() -> {
-                            LockSupport.parkNanos(delayNanos);
-                            nextArmAt = System.nanoTime() + MIN_ALARM_INTERVAL.toNanos();
-                            rearmScheduled.set(false);
-                            if (!firing.get()) {
-                                installed = install(false);
-                                retry = installed ? retry.reset() : retry.doubled();
-                                if (!installed) {
-                                    nextArmAt = System.nanoTime() + retry.pause().toNanos();
-                                    rearm();
-                                }
-                            }
-                        });
-            }
-        }
-
-        private boolean install(boolean fired) {
-            try (var nftables = new Nftables(commands)) {
-                nftables.install(table(plan.get(), fired));
-                if (!fired) {
-                    nftables.resetQuota(NftTableName.MONITOR, quota());
-                }
-                return true;
-            } catch (IOException failed) {
-                LOG.atInfo().log(
-                        "failed to install the optional nftables rules of the alarm '{}', will retry: {}",
-                        quota(),
-                        failed.getMessage());
-                return false;
-            }
-        }
-    }
+  }
 }

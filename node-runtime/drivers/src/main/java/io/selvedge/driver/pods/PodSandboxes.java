@@ -14,15 +14,15 @@ import java.util.stream.Stream;
  * @param known the IDs of all sandboxes that the source knows, including stopped sandboxes
  */
 record PodSandboxes(Set<String> known, List<RunningPod> running) {
-    /**
-     * Parses an IP address with an optional prefix length. Returns an empty stream if the text is
-     * not an address.
-     */
-    static Stream<IpAddress> address(String text) {
-        try {
-            return Stream.of(IpAddress.parse(text.replaceFirst("/.*", "")));
-        } catch (IllegalArgumentException invalid) {
-            return Stream.of();
-        }
+  /**
+   * Parses an IP address with an optional prefix length. Returns an empty stream if the text is not
+   * an address.
+   */
+  static Stream<IpAddress> address(String text) {
+    try {
+      return Stream.of(IpAddress.parse(text.replaceFirst("/.*", "")));
+    } catch (IllegalArgumentException invalid) {
+      return Stream.of();
     }
+  }
 }

@@ -13,18 +13,18 @@ import java.util.TreeSet;
  * its pod CIDR changes.
  */
 public abstract class CniContract extends DriverContract<Conflist> {
-    public static Conflist conflist(int mtu, String... cidrs) {
-        var podCidrs = new TreeSet<>(List.of(cidrs).stream().map(Cidr::parse).toList());
-        return new Conflist("selvedge", "cni0", mtu, podCidrs);
-    }
+  public static Conflist conflist(int mtu, String... cidrs) {
+    var podCidrs = new TreeSet<>(List.of(cidrs).stream().map(Cidr::parse).toList());
+    return new Conflist("selvedge", "cni0", mtu, podCidrs);
+  }
 
-    @Override
-    protected List<Conflist> firstPlan() {
-        return List.of(conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64"));
-    }
+  @Override
+  protected List<Conflist> firstPlan() {
+    return List.of(conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64"));
+  }
 
-    @Override
-    protected List<Conflist> secondPlan() {
-        return List.of(conflist(1360, "10.244.7.0/24"));
-    }
+  @Override
+  protected List<Conflist> secondPlan() {
+    return List.of(conflist(1360, "10.244.7.0/24"));
+  }
 }

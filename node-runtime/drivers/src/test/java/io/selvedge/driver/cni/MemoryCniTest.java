@@ -7,15 +7,15 @@ import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.plan.Conflist;
 
 class MemoryCniTest extends CniContract {
-    private final MemoryDriver<Conflist> memory = new MemoryDriver<>("cni");
+  private final MemoryDriver<Conflist> memory = new MemoryDriver<>("cni");
 
-    @Override
-    protected Driver<Conflist> openDriver() {
-        return memory;
-    }
+  @Override
+  protected Driver<Conflist> openDriver() {
+    return memory;
+  }
 
-    @Override
-    protected void drift(Conflist resource) {
-        memory.drift(resource);
-    }
+  @Override
+  protected void drift(Conflist resource) {
+    memory.drift(resource);
+  }
 }

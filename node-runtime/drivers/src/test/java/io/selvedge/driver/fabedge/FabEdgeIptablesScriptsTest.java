@@ -8,38 +8,41 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that only FabEdge's chains are removed from, and restored to, a host's iptables rules. */
 class FabEdgeIptablesScriptsTest {
-    private static final String SAVED =
-            """
-            *filter
-            :FORWARD ACCEPT [0:0]
-            :DOCKER - [0:0]
-            :FABEDGE-FORWARD - [0:0]
-            -A FORWARD -j DOCKER
-            -A FORWARD -j FABEDGE-FORWARD
-            -A FABEDGE-FORWARD -s 10.244.3.0/24 -j ACCEPT
-            COMMIT
-            *raw
-            :OUTPUT ACCEPT [0:0]
-            COMMIT
-            """;
+  private static final String SAVED =
+      """
+      *filter
+      :FORWARD ACCEPT [0:0]
+      :DOCKER - [0:0]
+      :FABEDGE-FORWARD - [0:0]
+      -A FORWARD -j DOCKER
+      -A FORWARD -j FABEDGE-FORWARD
+      -A FABEDGE-FORWARD -s 10.244.3.0/24 -j ACCEPT
+      COMMIT
+      *raw
+      :OUTPUT ACCEPT [0:0]
+      COMMIT
+      """;
 
-    @Test
-    void removesAndRestoresOnlyFabEdgeChains() {
-        var chains = FabEdgeIptablesScripts.parse(SAVED);
-        assertThat(chains.removal())
-                .isEqualTo(
-                        "*filter\n-D FORWARD -j FABEDGE-FORWARD\n-F FABEDGE-FORWARD\n-X FABEDGE-FORWARD\nCOMMIT\n");
-        assertThat(chains.restoration())
-                .contains("-A FORWARD -j FABEDGE-FORWARD", "-j ACCEPT")
-                .doesNotContain("DOCKER", "raw");
-    }
+  @Test
+  void removesAndRestoresOnlyFabEdgeChains() {
+    var chains = FabEdgeIptablesScripts.parse(SAVED);
+    assertThat(chains.removal())
+        .isEqualTo(
+            "*filter\n"
+                + "-D FORWARD -j FABEDGE-FORWARD\n"
+                + "-F FABEDGE-FORWARD\n"
+                + "-X FABEDGE-FORWARD\n"
+                + "COMMIT\n");
+    assertThat(chains.restoration())
+        .contains("-A FORWARD -j FABEDGE-FORWARD", "-j ACCEPT")
+        .doesNotContain("DOCKER", "raw");
+  }
 
-    @Test
-    void keepsForwardChainWhenForwardPolicyIsDrop() {
-        assertThat(
-                        FabEdgeIptablesScripts.parse(
-                                        SAVED.replace(":FORWARD ACCEPT", ":FORWARD DROP"))
-                                .removal())
-                .isEmpty();
-    }
+  @Test
+  void keepsForwardChainWhenForwardPolicyIsDrop() {
+    assertThat(
+            FabEdgeIptablesScripts.parse(SAVED.replace(":FORWARD ACCEPT", ":FORWARD DROP"))
+                .removal())
+        .isEmpty();
+  }
 }

@@ -8,21 +8,21 @@ import java.util.List;
 
 /** Runs the contract of pingers against the in-memory fake. */
 class MemoryPingerTest extends PingerContract {
-    private final MemoryPinger pinger = new MemoryPinger();
+  private final MemoryPinger pinger = new MemoryPinger();
 
-    MemoryPingerTest() {
-        pinger.responding().addAll(List.of(PEER, IpAddress.parse("2001:db8::2")));
-        pinger.missingSources().add(MISSING_SOURCE);
-    }
+  MemoryPingerTest() {
+    pinger.responding().addAll(List.of(PEER, IpAddress.parse("2001:db8::2")));
+    pinger.missingSources().add(MISSING_SOURCE);
+  }
 
-    @Override
-    Runnable delayNextReply() {
-        pinger.setRoundTripMillis(PEER, 1_000);
-        return () -> {};
-    }
+  @Override
+  Runnable delayNextReply() {
+    pinger.setRoundTripMillis(PEER, 1_000);
+    return () -> {};
+  }
 
-    @Override
-    IcmpPinger pinger() {
-        return pinger;
-    }
+  @Override
+  IcmpPinger pinger() {
+    return pinger;
+  }
 }

@@ -12,25 +12,25 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class MemoryIpTest extends IpContract {
-    private final MemoryDriver<IpResource> memory = new MemoryDriver<>("ip");
+  private final MemoryDriver<IpResource> memory = new MemoryDriver<>("ip");
 
-    @Override
-    protected Driver<IpResource> openDriver() {
-        return memory;
-    }
+  @Override
+  protected Driver<IpResource> openDriver() {
+    return memory;
+  }
 
-    @Override
-    protected void drift(IpResource resource) {
-        memory.drift(resource);
-    }
+  @Override
+  protected void drift(IpResource resource) {
+    memory.drift(resource);
+  }
 
-    @Test
-    void injectedFailureAppliesHalfAndRetryCompletes() throws IOException {
-        memory.failNext(1);
-        assertThatThrownBy(() -> reconcile(firstPlan())).isInstanceOf(IOException.class);
-        assertThat(memory.observe()).hasSize(firstPlan().size() / 2);
-        reconcile(firstPlan());
-        assertApplied(firstPlan());
-        assertThat(memory.operations()).isEqualTo(firstPlan().size());
-    }
+  @Test
+  void injectedFailureAppliesHalfAndRetryCompletes() throws IOException {
+    memory.failNext(1);
+    assertThatThrownBy(() -> reconcile(firstPlan())).isInstanceOf(IOException.class);
+    assertThat(memory.observe()).hasSize(firstPlan().size() / 2);
+    reconcile(firstPlan());
+    assertApplied(firstPlan());
+    assertThat(memory.operations()).isEqualTo(firstPlan().size());
+  }
 }

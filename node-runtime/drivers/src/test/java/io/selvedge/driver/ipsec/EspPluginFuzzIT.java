@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 /** Fuzzes the packet library of the ESP plugin. A failing input is saved in the module's target. */
 @Tag("slow")
 class EspPluginFuzzIT {
-    @Test
-    void findsNoFault() throws IOException {
-        var seed = "-seed=" + System.getProperty("selvedge.test.seed", "1");
+  @Test
+  void findsNoFault() throws IOException {
+    var seed = "-seed=" + System.getProperty("selvedge.test.seed", "1");
 
-        assertThat(EspPluginIT.runTests("fuzz", seed, "-runs=50000", "-artifact_prefix=target/"))
-                .contains("Done 50000 runs");
-    }
+    assertThat(EspPluginIT.runTests("fuzz", seed, "-runs=50000", "-artifact_prefix=target/"))
+        .contains("Done 50000 runs");
+  }
 }

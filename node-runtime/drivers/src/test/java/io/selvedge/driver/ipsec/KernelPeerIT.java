@@ -7,18 +7,17 @@ import org.junit.jupiter.api.condition.EnabledIf;
 
 /** Runs the charon contract with the ESP plugin against kernel ESP. */
 @EnabledIf(
-        value = "io.selvedge.driver.ipsec.KernelIpsecIT#kernelSupportsEsp",
-        disabledReason =
-                "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
+    value = "io.selvedge.driver.ipsec.KernelIpsecIT#kernelSupportsEsp",
+    disabledReason = "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
 @Tag("kernel")
 class KernelPeerIT extends CharonSupervisorContract {
-    @Override
-    EspBackend esp() {
-        return EspBackend.USERSPACE;
-    }
+  @Override
+  EspBackend esp() {
+    return EspBackend.USERSPACE;
+  }
 
-    @Override
-    EspBackend peerEsp() {
-        return EspBackend.KERNEL;
-    }
+  @Override
+  EspBackend peerEsp() {
+    return EspBackend.KERNEL;
+  }
 }

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Tag;
 /** Runs the charon contract with libipsec. */
 @Tag("kernel")
 class LibipsecIT extends UserspaceIpsecIT {
-    @Override
-    EspBackend esp() {
-        return EspBackend.LIBIPSEC;
-    }
+  @Override
+  EspBackend esp() {
+    return EspBackend.LIBIPSEC;
+  }
 }

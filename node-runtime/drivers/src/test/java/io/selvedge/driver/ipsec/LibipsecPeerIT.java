@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Tag;
 /** Runs the charon contract with the ESP plugin against libipsec. */
 @Tag("kernel")
 class LibipsecPeerIT extends CharonSupervisorContract {
-    @Override
-    EspBackend esp() {
-        return EspBackend.USERSPACE;
-    }
+  @Override
+  EspBackend esp() {
+    return EspBackend.USERSPACE;
+  }
 
-    @Override
-    EspBackend peerEsp() {
-        return EspBackend.LIBIPSEC;
-    }
+  @Override
+  EspBackend peerEsp() {
+    return EspBackend.LIBIPSEC;
+  }
 }

@@ -16,82 +16,81 @@ import org.junit.jupiter.api.Test;
 /** Runs the charon contract with the ESP plugin. */
 @Tag("kernel")
 class UserspaceIpsecIT extends CharonSupervisorContract {
-    @Override
-    EspBackend esp() {
-        return EspBackend.USERSPACE;
+  @Override
+  EspBackend esp() {
+    return EspBackend.USERSPACE;
+  }
+
+  @Test
+  void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
+    var auto = new CharonSupervisor(settings("left", leftNamespace), EspBackend.AUTO);
+    assertThat(auto.ensureRunning())
+        .as("replaced the daemon, which auto would not have started with libipsec")
+        .isEqualTo(esp() == EspBackend.LIBIPSEC);
+    killLeftDaemon();
+    auto.ensureRunning();
+    assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
+    assertThat(auto.selection().fallbackReason()).contains("has run without it before");
+    auto.stop();
+
+    leftCharon = new CharonSupervisor(settings("new", leftNamespace), EspBackend.AUTO);
+    leftCharon.ensureRunning();
+    assertThat(leftCharon.esp())
+        .isEqualTo(KernelIpsecIT.kernelSupportsEsp() ? EspBackend.KERNEL : EspBackend.USERSPACE);
+  }
+
+  @Test
+  void switchesToKernelEspOrFailsWithHint() throws IOException {
+    var kernel = new CharonSupervisor(settings("left", leftNamespace), EspBackend.KERNEL);
+    if (KernelIpsecIT.kernelSupportsEsp()) {
+      assertThat(kernel.ensureRunning()).as("started another daemon").isTrue();
+      assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);
+    } else {
+      assertThatThrownBy(kernel::ensureRunning)
+          .hasMessageContaining("esp4 and esp6, or set ipsec.backend = auto");
+      assertThat(kernel.process()).as("the daemon that was already running").isNotNull();
     }
+  }
 
-    @Test
-    void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
-        var auto = new CharonSupervisor(settings("left", leftNamespace), EspBackend.AUTO);
-        assertThat(auto.ensureRunning())
-                .as("replaced the daemon, which auto would not have started with libipsec")
-                .isEqualTo(esp() == EspBackend.LIBIPSEC);
-        killLeftDaemon();
-        auto.ensureRunning();
-        assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
-        assertThat(auto.selection().fallbackReason()).contains("has run without it before");
-        auto.stop();
+  @Test
+  void restoresLostRoutesWhenFirstCheckFindsNoSas() throws IOException {
+    connect();
+    leftNamespace.ip("route", "flush", "table", "220");
+    leftCharon.routing().requestCheck();
+    leftCharon.routing().repairIfDue(List.of(), this::esp);
 
-        leftCharon = new CharonSupervisor(settings("new", leftNamespace), EspBackend.AUTO);
-        leftCharon.ensureRunning();
-        assertThat(leftCharon.esp())
-                .isEqualTo(
-                        KernelIpsecIT.kernelSupportsEsp()
-                                ? EspBackend.KERNEL
-                                : EspBackend.USERSPACE);
-    }
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(() -> {
+          assertThat(left().listSas()).isNotEmpty();
+          assertThat(leftNamespace.exec("", "ip", "route", "show", "table", "220"))
+              .contains("10.50.2.0/24");
+        });
+  }
 
-    @Test
-    void switchesToKernelEspOrFailsWithHint() throws IOException {
-        var kernel = new CharonSupervisor(settings("left", leftNamespace), EspBackend.KERNEL);
-        if (KernelIpsecIT.kernelSupportsEsp()) {
-            assertThat(kernel.ensureRunning()).as("started another daemon").isTrue();
-            assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);
-        } else {
-            assertThatThrownBy(kernel::ensureRunning)
-                    .hasMessageContaining("esp4 and esp6, or set ipsec.backend = auto");
-            assertThat(kernel.process()).as("the daemon that was already running").isNotNull();
-        }
-    }
+  @Test
+  void reportsRestoredRoutesOnceAndOnlyAfterRestore() throws IOException {
+    connect();
+    var messages = new ArrayList<String>();
+    var routing = new CharonRouteRestorer(settings("left", leftNamespace), messages::add);
+    var listed = left().listSas();
+    leftNamespace.ip("route", "flush", "table", "220");
 
-    @Test
-    void restoresLostRoutesWhenFirstCheckFindsNoSas() throws IOException {
-        connect();
-        leftNamespace.ip("route", "flush", "table", "220");
-        leftCharon.routing().requestCheck();
-        leftCharon.routing().repairIfDue(List.of(), this::esp);
+    routing.repairIfDue(listed, this::esp);
+    assertThat(messages).as("messages before the daemon has restored the routes").isEmpty();
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> {
+          routing.repairIfDue(listed, this::esp);
+          return !messages.isEmpty();
+        });
+    routing.requestCheck();
+    routing.repairIfDue(listed, this::esp);
 
-        await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> {
-                    assertThat(left().listSas()).isNotEmpty();
-                    assertThat(leftNamespace.exec("", "ip", "route", "show", "table", "220"))
-                            .contains("10.50.2.0/24");
-                });
-    }
-
-    @Test
-    void reportsRestoredRoutesOnceAndOnlyAfterRestore() throws IOException {
-        connect();
-        var messages = new ArrayList<String>();
-        var routing = new CharonRouteRestorer(settings("left", leftNamespace), messages::add);
-        var listed = left().listSas();
-        leftNamespace.ip("route", "flush", "table", "220");
-
-        routing.repairIfDue(listed, this::esp);
-        assertThat(messages).as("messages before the daemon has restored the routes").isEmpty();
-        await().atMost(Duration.ofSeconds(30))
-                .until(() -> {
-                    routing.repairIfDue(listed, this::esp);
-                    return !messages.isEmpty();
-                });
-        routing.requestCheck();
-        routing.repairIfDue(listed, this::esp);
-
-        assertThat(messages)
-                .singleElement()
-                .asString()
-                .startsWith("restored missing routing state")
-                .endsWith("routes in table 220");
-    }
+    assertThat(messages)
+        .singleElement()
+        .asString()
+        .startsWith("restored missing routing state")
+        .endsWith("routes in table 220");
+  }
 }

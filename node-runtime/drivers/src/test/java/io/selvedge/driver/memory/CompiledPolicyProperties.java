@@ -22,63 +22,60 @@ import net.jqwik.api.Property;
 
 /** Tests that the compiled rules give the same verdicts as the reference evaluator. */
 class CompiledPolicyProperties {
-    @Property(tries = 150)
-    void compiledRulesAgreeWithTheEvaluator(@ForAll long seed) throws IOException {
-        var world = new RandomPolicyWorld(seed);
-        var compiler = new PolicyCompiler();
-        var table = new MemoryPolicyTable();
-        table.sync("cni0", List.of(), compiler.update(world.inputs()).added());
-        for (int step = 0; step < 5; step++) {
-            world.mutate();
-            table.change(compiler.update(world.inputs()));
-        }
-
-        var inputs = world.inputs();
-        var evaluator = PolicyEvaluator.of(world.snapshot());
-        var resolver = PodByAddressResolver.of(inputs);
-        var local = new HashSet<IpAddress>();
-        for (var attachment : inputs.attachments()) {
-            for (var address : attachment.addresses()) {
-                assertThat(table.isOpen(attachment.hostInterface(), address)).isTrue();
-                local.add(address);
-            }
-        }
-        var random = new SplittableRandom(seed);
-        for (var pod : new TreeSet<>(local)) {
-            var node = RandomPolicyWorld.address(1, 1, pod.isV6());
-            for (var other : RandomPolicyWorld.addresses(pod.isV6())) {
-                for (int i = 0; i < 3 && !other.equals(pod); i++) {
-                    int kind = random.nextInt(10);
-                    var protocol =
-                            kind == 0 ? null : List.of(TransportProtocol.values()).get(kind % 3);
-                    int port = RandomPolicyWorld.PORTS.get(random.nextInt(4));
-                    var client = random.nextBoolean() ? pod : other;
-                    var server = client.equals(pod) ? other : pod;
-                    var connection =
-                            new PolicyConnection(
-                                    resolver.end(client), resolver.end(server), protocol, port);
-                    boolean egress =
-                            !local.contains(client)
-                                    || evaluator.evaluate(connection, Direction.EGRESS).allowed();
-                    boolean ingress =
-                            !local.contains(server)
-                                    || evaluator.evaluate(connection, Direction.INGRESS).allowed();
-                    assertThat(table.allows(client, server, protocol, port))
-                            .as("%s", connection)
-                            .isEqualTo(egress && ingress);
-
-                    var toNode =
-                            new PolicyConnection(
-                                    resolver.end(pod),
-                                    resolver.end(node),
-                                    protocol,
-                                    port,
-                                    PolicyConnection.ExemptionReason.TO_OWN_NODE);
-                    assertThat(table.allowsToNode(pod, node, protocol, port))
-                            .as("%s", toNode)
-                            .isEqualTo(evaluator.allows(toNode));
-                }
-            }
-        }
+  @Property(tries = 150)
+  void compiledRulesAgreeWithTheEvaluator(@ForAll long seed) throws IOException {
+    var world = new RandomPolicyWorld(seed);
+    var compiler = new PolicyCompiler();
+    var table = new MemoryPolicyTable();
+    table.sync("cni0", List.of(), compiler.update(world.inputs()).added());
+    for (int step = 0; step < 5; step++) {
+      world.mutate();
+      table.change(compiler.update(world.inputs()));
     }
+
+    var inputs = world.inputs();
+    var evaluator = PolicyEvaluator.of(world.snapshot());
+    var resolver = PodByAddressResolver.of(inputs);
+    var local = new HashSet<IpAddress>();
+    for (var attachment : inputs.attachments()) {
+      for (var address : attachment.addresses()) {
+        assertThat(table.isOpen(attachment.hostInterface(), address)).isTrue();
+        local.add(address);
+      }
+    }
+    var random = new SplittableRandom(seed);
+    for (var pod : new TreeSet<>(local)) {
+      var node = RandomPolicyWorld.address(1, 1, pod.isV6());
+      for (var other : RandomPolicyWorld.addresses(pod.isV6())) {
+        for (int i = 0; i < 3 && !other.equals(pod); i++) {
+          int kind = random.nextInt(10);
+          var protocol = kind == 0 ? null : List.of(TransportProtocol.values()).get(kind % 3);
+          int port = RandomPolicyWorld.PORTS.get(random.nextInt(4));
+          var client = random.nextBoolean() ? pod : other;
+          var server = client.equals(pod) ? other : pod;
+          var connection =
+              new PolicyConnection(resolver.end(client), resolver.end(server), protocol, port);
+          boolean egress =
+              !local.contains(client) || evaluator.evaluate(connection, Direction.EGRESS).allowed();
+          boolean ingress =
+              !local.contains(server)
+                  || evaluator.evaluate(connection, Direction.INGRESS).allowed();
+          assertThat(table.allows(client, server, protocol, port))
+              .as("%s", connection)
+              .isEqualTo(egress && ingress);
+
+          var toNode =
+              new PolicyConnection(
+                  resolver.end(pod),
+                  resolver.end(node),
+                  protocol,
+                  port,
+                  PolicyConnection.ExemptionReason.TO_OWN_NODE);
+          assertThat(table.allowsToNode(pod, node, protocol, port))
+              .as("%s", toNode)
+              .isEqualTo(evaluator.allows(toNode));
+        }
+      }
+    }
+  }
 }

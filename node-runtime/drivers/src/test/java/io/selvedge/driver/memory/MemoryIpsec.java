@@ -16,102 +16,101 @@ import java.util.Set;
 
 /** A fake {@link IpsecBackend} that uses a {@link MemoryIkeDaemon}. Not thread-safe. */
 public final class MemoryIpsec implements IpsecBackend {
-    private final MemoryIkeDaemon daemon;
-    private final Set<IkeKey> keys;
+  private final MemoryIkeDaemon daemon;
+  private final Set<IkeKey> keys;
 
-    /**
-     * Creates a backend for the given daemon.
-     *
-     * @param keys the public keys for which this node has the private key
-     */
-    public MemoryIpsec(MemoryIkeDaemon daemon, Collection<IkeKey> keys) {
-        this.daemon = daemon;
-        this.keys = Set.copyOf(keys);
-    }
+  /**
+   * Creates a backend for the given daemon.
+   *
+   * @param keys the public keys for which this node has the private key
+   */
+  public MemoryIpsec(MemoryIkeDaemon daemon, Collection<IkeKey> keys) {
+    this.daemon = daemon;
+    this.keys = Set.copyOf(keys);
+  }
 
-    @Override
-    public String name() {
-        return "ipsec";
-    }
+  @Override
+  public String name() {
+    return "ipsec";
+  }
 
-    @Override
-    public List<HostResource> observe() {
-        var observed = new ArrayList<HostResource>();
-        daemon.keys().forEach(key -> observed.add(new IpsecResource.LocalPrivateKey(key)));
-        observed.addAll(daemon.connections().values());
-        return observed;
-    }
+  @Override
+  public List<HostResource> observe() {
+    var observed = new ArrayList<HostResource>();
+    daemon.keys().forEach(key -> observed.add(new IpsecResource.LocalPrivateKey(key)));
+    observed.addAll(daemon.connections().values());
+    return observed;
+  }
 
-    @Override
-    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
-        var rejected = new ArrayList<String>();
-        for (var planned : diff.add()) {
-            switch (planned.resource()) {
-                case IpsecResource.LocalPrivateKey(var key) -> {
-                    if (keys.contains(key)) {
-                        daemon.keys().add(key);
-                    } else {
-                        rejected.add(planned.resource().key() + ": no such private key");
-                    }
-                }
-                case IpsecResource.Connection connection -> {
-                    if (connection.localSelectors().isEmpty()
-                            || connection.remoteSelectors().isEmpty()) {
-                        rejected.add(connection.key() + ": no traffic selectors");
-                    } else {
-                        daemon.connections().put(connection.name(), connection);
-                    }
-                }
-            }
+  @Override
+  public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
+    var rejected = new ArrayList<String>();
+    for (var planned : diff.add()) {
+      switch (planned.resource()) {
+        case IpsecResource.LocalPrivateKey(var key) -> {
+          if (keys.contains(key)) {
+            daemon.keys().add(key);
+          } else {
+            rejected.add(planned.resource().key() + ": no such private key");
+          }
         }
-        for (var removed : diff.remove()) {
-            daemon.keys().removeIf(own -> new IpsecResource.LocalPrivateKey(own).equals(removed));
-            daemon.connections().values().removeIf(connection -> connection.equals(removed));
+        case IpsecResource.Connection connection -> {
+          if (connection.localSelectors().isEmpty() || connection.remoteSelectors().isEmpty()) {
+            rejected.add(connection.key() + ": no traffic selectors");
+          } else {
+            daemon.connections().put(connection.name(), connection);
+          }
         }
-        if (!rejected.isEmpty()) {
-            throw new IOException("the IKE daemon rejected: " + String.join("; ", rejected));
-        }
+      }
     }
-
-    @Override
-    public List<IkeSa> listSas() {
-        return daemon.ikeSas();
+    for (var removed : diff.remove()) {
+      daemon.keys().removeIf(own -> new IpsecResource.LocalPrivateKey(own).equals(removed));
+      daemon.connections().values().removeIf(connection -> connection.equals(removed));
     }
-
-    @Override
-    public void initiate(IpsecResource.Connection connection) throws IOException {
-        if (!daemon.connections().containsKey(connection.name())) {
-            throw new IOException("initiate: no connection " + connection.name());
-        }
-        daemon.initiate(connection);
+    if (!rejected.isEmpty()) {
+      throw new IOException("the IKE daemon rejected: " + String.join("; ", rejected));
     }
+  }
 
-    @Override
-    public void initiateTransit(IpsecResource.Connection connection) {
-        daemon.widen(connection);
+  @Override
+  public List<IkeSa> listSas() {
+    return daemon.ikeSas();
+  }
+
+  @Override
+  public void initiate(IpsecResource.Connection connection) throws IOException {
+    if (!daemon.connections().containsKey(connection.name())) {
+      throw new IOException("initiate: no connection " + connection.name());
     }
+    daemon.initiate(connection);
+  }
 
-    @Override
-    public void rekey(long child) {
-        daemon.rekey(child);
-    }
+  @Override
+  public void initiateTransit(IpsecResource.Connection connection) {
+    daemon.widen(connection);
+  }
 
-    @Override
-    public void reauthenticate(long id) {
-        daemon.reauthenticate(id);
-    }
+  @Override
+  public void rekey(long child) {
+    daemon.rekey(child);
+  }
 
-    @Override
-    public void terminate(long id) {
-        daemon.terminate(id);
-    }
+  @Override
+  public void reauthenticate(long id) {
+    daemon.reauthenticate(id);
+  }
 
-    @Override
-    public void onChange(Runnable listener) {
-        daemon.onChange(listener);
-    }
+  @Override
+  public void terminate(long id) {
+    daemon.terminate(id);
+  }
 
-    /** Never calls the listener, because the fake daemon is always available. */
-    @Override
-    public void onReconnect(Runnable listener) {}
+  @Override
+  public void onChange(Runnable listener) {
+    daemon.onChange(listener);
+  }
+
+  /** Never calls the listener, because the fake daemon is always available. */
+  @Override
+  public void onReconnect(Runnable listener) {}
 }

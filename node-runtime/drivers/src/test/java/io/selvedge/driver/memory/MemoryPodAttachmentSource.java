@@ -14,50 +14,50 @@ import java.util.TreeSet;
 
 /** An in-memory {@link PodAttachmentSource}. Not thread-safe. */
 public final class MemoryPodAttachmentSource implements PodAttachmentSource {
-    private final SortedMap<String, PodAttachment> attachments = new TreeMap<>();
-    private final Set<String> unidentified = new TreeSet<>();
-    private final Set<String> acknowledged = new TreeSet<>();
-    private final List<String> announced = new ArrayList<>();
-    private boolean enforcing;
+  private final SortedMap<String, PodAttachment> attachments = new TreeMap<>();
+  private final Set<String> unidentified = new TreeSet<>();
+  private final Set<String> acknowledged = new TreeSet<>();
+  private final List<String> announced = new ArrayList<>();
+  private boolean enforcing;
 
-    public void attach(PodAttachment pod) {
-        unidentified.remove(pod.hostInterface());
-        attachments.put(pod.hostInterface(), pod);
-    }
+  public void attach(PodAttachment pod) {
+    unidentified.remove(pod.hostInterface());
+    attachments.put(pod.hostInterface(), pod);
+  }
 
-    public void addUnidentified(String hostInterface) {
-        unidentified.add(hostInterface);
-    }
+  public void addUnidentified(String hostInterface) {
+    unidentified.add(hostInterface);
+  }
 
-    public Set<String> acknowledged() {
-        return Set.copyOf(acknowledged);
-    }
+  public Set<String> acknowledged() {
+    return Set.copyOf(acknowledged);
+  }
 
-    public List<String> announced() {
-        return List.copyOf(announced);
-    }
+  public List<String> announced() {
+    return List.copyOf(announced);
+  }
 
-    public boolean isEnforcing() {
-        return enforcing;
-    }
+  public boolean isEnforcing() {
+    return enforcing;
+  }
 
-    @Override
-    public BridgePorts read(Conflist network, boolean portsChanged, Set<String> overdue) {
-        return new BridgePorts(List.copyOf(attachments.values()), acknowledged, unidentified);
-    }
+  @Override
+  public BridgePorts read(Conflist network, boolean portsChanged, Set<String> overdue) {
+    return new BridgePorts(List.copyOf(attachments.values()), acknowledged, unidentified);
+  }
 
-    @Override
-    public void acknowledge(String hostInterface) {
-        acknowledged.add(hostInterface);
-    }
+  @Override
+  public void acknowledge(String hostInterface) {
+    acknowledged.add(hostInterface);
+  }
 
-    @Override
-    public void announce(String hostInterface) {
-        announced.add(hostInterface);
-    }
+  @Override
+  public void announce(String hostInterface) {
+    announced.add(hostInterface);
+  }
 
-    @Override
-    public void setEnforcing(boolean value) {
-        enforcing = value;
-    }
+  @Override
+  public void setEnforcing(boolean value) {
+    enforcing = value;
+  }
 }

@@ -19,98 +19,97 @@ import org.jspecify.annotations.Nullable;
  * that does not match its current content. Thread-safe.
  */
 public final class MemoryServiceTable implements ServiceTable {
-    private final Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> current =
-            new HashMap<>();
-    private boolean touched;
-    private int failuresLeft;
+  private final Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> current =
+      new HashMap<>();
+  private boolean touched;
+  private int failuresLeft;
 
-    /**
-     * Returns the backends of a Service frontend, or an empty list if connections to the frontend
-     * are rejected.
-     */
-    public synchronized List<ServiceFrontend.Backend> backends(ServiceFrontend.MatchKey entry) {
-        return current.getOrDefault(entry, List.of());
+  /**
+   * Returns the backends of a Service frontend, or an empty list if connections to the frontend are
+   * rejected.
+   */
+  public synchronized List<ServiceFrontend.Backend> backends(ServiceFrontend.MatchKey entry) {
+    return current.getOrDefault(entry, List.of());
+  }
+
+  @Override
+  public synchronized int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all)
+      throws IOException {
+    failIfInjected();
+    var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();
+    all.forEach(frontend -> {
+      if (!frontend.backends().isEmpty()) {
+        desired.putIfAbsent(frontend.entry(), frontend.backends());
+      }
+    });
+    touched = false;
+    return replaceAll(desired);
+  }
+
+  @Override
+  public synchronized int change(List<ServiceFrontend> before, List<ServiceFrontend> after)
+      throws IOException {
+    failIfInjected();
+    var desired = new HashMap<>(current);
+    for (var frontend : before) {
+      if (!frontend.backends().isEmpty()
+          && !desired.remove(frontend.entry(), frontend.backends())) {
+        throw new IOException(
+            "cannot remove a frontend that is not in the service table: " + frontend);
+      }
     }
-
-    @Override
-    public synchronized int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all)
-            throws IOException {
-        failIfInjected();
-        var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();
-        all.forEach(frontend -> {
-            if (!frontend.backends().isEmpty()) {
-                desired.putIfAbsent(frontend.entry(), frontend.backends());
-            }
-        });
-        touched = false;
-        return replaceAll(desired);
+    for (var frontend : after) {
+      if (!frontend.backends().isEmpty()
+          && desired.put(frontend.entry(), frontend.backends()) != null) {
+        throw new IOException("the service table already has a frontend at " + frontend.entry());
+      }
     }
+    return replaceAll(desired);
+  }
 
-    @Override
-    public synchronized int change(List<ServiceFrontend> before, List<ServiceFrontend> after)
-            throws IOException {
-        failIfInjected();
-        var desired = new HashMap<>(current);
-        for (var frontend : before) {
-            if (!frontend.backends().isEmpty()
-                    && !desired.remove(frontend.entry(), frontend.backends())) {
-                throw new IOException(
-                        "cannot remove a frontend that is not in the service table: " + frontend);
-            }
-        }
-        for (var frontend : after) {
-            if (!frontend.backends().isEmpty()
-                    && desired.put(frontend.entry(), frontend.backends()) != null) {
-                throw new IOException(
-                        "the service table already has a frontend at " + frontend.entry());
-            }
-        }
-        return replaceAll(desired);
+  @Override
+  public synchronized int remove() {
+    touched = false;
+    return replaceAll(Map.of());
+  }
+
+  private int replaceAll(Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> desired) {
+    var entries = new HashSet<>(current.keySet());
+    entries.addAll(desired.keySet());
+    entries.removeIf(entry -> Objects.equals(current.get(entry), desired.get(entry)));
+    current.clear();
+    current.putAll(desired);
+    return entries.size();
+  }
+
+  private void failIfInjected() throws IOException {
+    if (failuresLeft > 0) {
+      failuresLeft--;
+      throw new IOException("injected failure");
     }
+  }
 
-    @Override
-    public synchronized int remove() {
-        touched = false;
-        return replaceAll(Map.of());
-    }
+  /** Makes the given number of upcoming updates fail without changing the table. */
+  public synchronized void failNext(int times) {
+    failuresLeft = times;
+  }
 
-    private int replaceAll(Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> desired) {
-        var entries = new HashSet<>(current.keySet());
-        entries.addAll(desired.keySet());
-        entries.removeIf(entry -> Objects.equals(current.get(entry), desired.get(entry)));
-        current.clear();
-        current.putAll(desired);
-        return entries.size();
-    }
+  /** Simulates the loss of all Service rules, as after a flush by another program or a reboot. */
+  public synchronized void drift() {
+    current.clear();
+    touched = true;
+  }
 
-    private void failIfInjected() throws IOException {
-        if (failuresLeft > 0) {
-            failuresLeft--;
-            throw new IOException("injected failure");
-        }
-    }
+  @Override
+  public synchronized boolean isUntouched() {
+    return !touched;
+  }
 
-    /** Makes the given number of upcoming updates fail without changing the table. */
-    public synchronized void failNext(int times) {
-        failuresLeft = times;
-    }
+  @Override
+  public @Nullable Problem conflictingProxy() {
+    return null;
+  }
 
-    /** Simulates the loss of all Service rules, as after a flush by another program or a reboot. */
-    public synchronized void drift() {
-        current.clear();
-        touched = true;
-    }
-
-    @Override
-    public synchronized boolean isUntouched() {
-        return !touched;
-    }
-
-    @Override
-    public @Nullable Problem conflictingProxy() {
-        return null;
-    }
-
-    @Override
-    public void close() {}
+  @Override
+  public void close() {}
 }

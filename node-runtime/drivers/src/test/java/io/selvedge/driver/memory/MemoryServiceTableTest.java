@@ -7,15 +7,15 @@ import io.selvedge.driver.ServiceTableContract;
 
 /** Runs the service table contract against the in-memory fake. */
 class MemoryServiceTableTest extends ServiceTableContract {
-    private final MemoryServiceTable table = new MemoryServiceTable();
+  private final MemoryServiceTable table = new MemoryServiceTable();
 
-    @Override
-    protected ServiceTable table() {
-        return table;
-    }
+  @Override
+  protected ServiceTable table() {
+    return table;
+  }
 
-    @Override
-    protected void tamper() {
-        table.drift();
-    }
+  @Override
+  protected void tamper() {
+    table.drift();
+  }
 }

@@ -19,44 +19,40 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BootFilterDriverTest {
-    private static final List<NodeShape> EDGES =
-            List.of(
-                    new NodeShape(1, "a", Attachment.PUBLIC),
-                    new NodeShape(2, "b", Attachment.PUBLIC));
+  private static final List<NodeShape> EDGES =
+      List.of(new NodeShape(1, "a", Attachment.PUBLIC), new NodeShape(2, "b", Attachment.PUBLIC));
 
-    @TempDir private Path dataDir;
+  @TempDir private Path dataDir;
 
-    @Test
-    void rendersAgainOnlyWhenTheNodesOwnRulesChange() {
-        var driver = new BootFilterDriver(dataDir);
-        var alone = plan(1, Map.of());
-        var withPeer = plan(1, Map.of("pair", List.of(1, 2)));
-        assertThat(withPeer.filter().keySet()).isNotEqualTo(alone.filter().keySet());
+  @Test
+  void rendersAgainOnlyWhenTheNodesOwnRulesChange() {
+    var driver = new BootFilterDriver(dataDir);
+    var alone = plan(1, Map.of());
+    var withPeer = plan(1, Map.of("pair", List.of(1, 2)));
+    assertThat(withPeer.filter().keySet()).isNotEqualTo(alone.filter().keySet());
 
-        var first = driver.desired(alone);
-        assertThat(first).hasSize(1);
-        assertThat(driver.desired(withPeer)).isSameAs(first);
+    var first = driver.desired(alone);
+    assertThat(first).hasSize(1);
+    assertThat(driver.desired(withPeer)).isSameAs(first);
 
-        var withOtherPods = plan(2, Map.of());
-        assertThat(driver.desired(withOtherPods))
-                .isEqualTo(BootPacketFilter.of(withOtherPods))
-                .isNotEqualTo(first);
-    }
+    var withOtherPods = plan(2, Map.of());
+    assertThat(driver.desired(withOtherPods))
+        .isEqualTo(BootPacketFilter.of(withOtherPods))
+        .isNotEqualTo(first);
+  }
 
-    @Test
-    void noticesAnAlteredFile() throws IOException {
-        var driver = new BootFilterDriver(dataDir);
-        var desired = driver.desired(plan(1, Map.of()));
-        driver.apply(HostResourceDiff.between(driver.observe(), desired));
-        assertThat(HostResource.keys(driver.observe())).containsExactly(desired.firstKey());
+  @Test
+  void noticesAnAlteredFile() throws IOException {
+    var driver = new BootFilterDriver(dataDir);
+    var desired = driver.desired(plan(1, Map.of()));
+    driver.apply(HostResourceDiff.between(driver.observe(), desired));
+    assertThat(HostResource.keys(driver.observe())).containsExactly(desired.firstKey());
 
-        Files.writeString(dataDir.resolve(BootFilterDriver.FILE), "flush ruleset\n");
-        assertThat(HostResource.keys(driver.observe()))
-                .hasSize(1)
-                .doesNotContain(desired.firstKey());
-    }
+    Files.writeString(dataDir.resolve(BootFilterDriver.FILE), "flush ruleset\n");
+    assertThat(HostResource.keys(driver.observe())).hasSize(1).doesNotContain(desired.firstKey());
+  }
 
-    private static Plan plan(int node, Map<String, List<Integer>> communities) {
-        return Fabrics.plan(node, Fabrics.view(Fabrics.of(EDGES, communities)));
-    }
+  private static Plan plan(int node, Map<String, List<Integer>> communities) {
+    return Fabrics.plan(node, Fabrics.view(Fabrics.of(EDGES, communities)));
+  }
 }

@@ -12,46 +12,46 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class FilterTableBuilderTest {
-    @Test
-    void rendersWholeTable() {
-        Golden.assertEquals(
-                "nft/table.nft",
-                FilterTableBuilder.of(NftContract.SKELETON, new MemoryNftTest().firstPlan())
-                        .replacementScript());
-    }
+  @Test
+  void rendersWholeTable() {
+    Golden.assertEquals(
+        "nft/table.nft",
+        FilterTableBuilder.of(NftContract.SKELETON, new MemoryNftTest().firstPlan())
+            .replacementScript());
+  }
 
-    @Test
-    void rejectsRuleInjectionThroughDeviceName() {
-        var planned =
-                new FilterResource.FixedRules(
-                        new TreeSet<>(List.of("x\" accept")),
-                        new TreeSet<>(),
-                        1,
-                        2,
-                        3,
-                        4,
-                        false,
-                        new TreeSet<>(),
-                        new TreeSet<>());
-        assertThatThrownBy(() -> FilterTableBuilder.of(planned, List.of()).script())
-                .hasMessageContaining("invalid network device name");
-    }
+  @Test
+  void rejectsRuleInjectionThroughDeviceName() {
+    var planned =
+        new FilterResource.FixedRules(
+            new TreeSet<>(List.of("x\" accept")),
+            new TreeSet<>(),
+            1,
+            2,
+            3,
+            4,
+            false,
+            new TreeSet<>(),
+            new TreeSet<>());
+    assertThatThrownBy(() -> FilterTableBuilder.of(planned, List.of()).script())
+        .hasMessageContaining("invalid network device name");
+  }
 
-    @Test
-    void keepsDeviceNamesThatContainPlaceholders() {
-        var planned =
-                new FilterResource.FixedRules(
-                        new TreeSet<>(List.of("IPSEC0")),
-                        new TreeSet<>(List.of("VIP0")),
-                        1,
-                        2,
-                        3,
-                        4,
-                        false,
-                        new TreeSet<>(),
-                        new TreeSet<>());
-        assertThat(FilterTableBuilder.of(planned, List.of()).script())
-                .contains("\"VIP0\"", "\"IPSEC0\"")
-                .doesNotContain("Vip", "ipSEC", "ip6SEC", "IP daddr", "IP saddr");
-    }
+  @Test
+  void keepsDeviceNamesThatContainPlaceholders() {
+    var planned =
+        new FilterResource.FixedRules(
+            new TreeSet<>(List.of("IPSEC0")),
+            new TreeSet<>(List.of("VIP0")),
+            1,
+            2,
+            3,
+            4,
+            false,
+            new TreeSet<>(),
+            new TreeSet<>());
+    assertThat(FilterTableBuilder.of(planned, List.of()).script())
+        .contains("\"VIP0\"", "\"IPSEC0\"")
+        .doesNotContain("Vip", "ipSEC", "ip6SEC", "IP daddr", "IP saddr");
+  }
 }

@@ -7,15 +7,15 @@ import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.plan.FilterResource;
 
 class MemoryNftTest extends NftContract {
-    private final MemoryDriver<FilterResource> memory = new MemoryDriver<>("nft");
+  private final MemoryDriver<FilterResource> memory = new MemoryDriver<>("nft");
 
-    @Override
-    protected Driver<FilterResource> openDriver() {
-        return memory;
-    }
+  @Override
+  protected Driver<FilterResource> openDriver() {
+    return memory;
+  }
 
-    @Override
-    protected void drift(FilterResource resource) {
-        memory.drift(resource);
-    }
+  @Override
+  protected void drift(FilterResource resource) {
+    memory.drift(resource);
+  }
 }

@@ -27,162 +27,146 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("kernel")
 class NftQuotaTrafficAlarmNetnsIT {
-    private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
-    private final NetworkNamespace node = NetworkNamespace.create("machine-u");
-    private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
-    private final AtomicInteger alarms = new AtomicInteger();
+  private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
+  private final NetworkNamespace node = NetworkNamespace.create("machine-u");
+  private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
+  private final AtomicInteger alarms = new AtomicInteger();
 
-    @BeforeEach
-    void setUp() {
-        NetworkNamespace.wire(pod, "eth0", node, "cni0");
-        NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
-        pod.exec("ip address add 192.0.2.2/24 dev eth0");
-        node.exec("ip address add 192.0.2.1/24 dev cni0");
-        node.exec("ip address add 198.51.100.1/24 dev ipsec1");
-        peer.exec("ip address add 198.51.100.2/24 dev eth0");
-        pod.exec("ip route add default via 192.0.2.1");
-        peer.exec("ip route add default via 198.51.100.1");
-        node.exec("sysctl -qw net.ipv4.ip_forward=1");
+  @BeforeEach
+  void setUp() {
+    NetworkNamespace.wire(pod, "eth0", node, "cni0");
+    NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
+    pod.exec("ip address add 192.0.2.2/24 dev eth0");
+    node.exec("ip address add 192.0.2.1/24 dev cni0");
+    node.exec("ip address add 198.51.100.1/24 dev ipsec1");
+    peer.exec("ip address add 198.51.100.2/24 dev eth0");
+    pod.exec("ip route add default via 192.0.2.1");
+    peer.exec("ip route add default via 198.51.100.1");
+    node.exec("sysctl -qw net.ipv4.ip_forward=1");
+  }
+
+  @AfterEach
+  void tearDown() {
+    pod.close();
+    node.close();
+    peer.close();
+  }
+
+  @Test
+  void firesWhenPodGetsNoResponse() {
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var alarm =
+          NftQuotaTrafficAlarm.UNANSWERED.arm(
+              node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      kernel.onQuotaDepleted(
+          NftTableName.MONITOR.shortName(), NftQuotaTrafficAlarm.UNANSWERED.quota(), alarm::fire);
+      await().until(alarm::isInstalled);
+
+      assertThat(connectFromPod()).as("a refusal is a response").isEqualTo(EchoServer.REFUSED);
+      await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
+
+      peer.exec("iptables -A INPUT -p tcp -j DROP");
+      assertThat(connectFromPod()).isEqualTo(EchoServer.TIMED_OUT);
+      await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
     }
+  }
 
-    @AfterEach
-    void tearDown() {
-        pod.close();
-        node.close();
-        peer.close();
+  @Test
+  void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var alarm =
+          NftQuotaTrafficAlarm.UNRELAYED.arm(
+              node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      kernel.onQuotaDepleted(
+          NftTableName.MONITOR.shortName(), NftQuotaTrafficAlarm.UNRELAYED.quota(), alarm::fire);
+      await().until(alarm::isInstalled);
+      var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
+      assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES))).isTrue();
+      node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
+      assertThat(pod.succeeds(ping.formatted(56))).isFalse();
+      await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+
+      assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES))).isFalse();
+      await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
     }
+  }
 
-    @Test
-    void firesWhenPodGetsNoResponse() {
-        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var alarm =
-                    NftQuotaTrafficAlarm.UNANSWERED.arm(
-                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(
-                    NftTableName.MONITOR.shortName(),
-                    NftQuotaTrafficAlarm.UNANSWERED.quota(),
-                    alarm::fire);
-            await().until(alarm::isInstalled);
+  @Test
+  void firesWhenIkeMessagesOfAnEndToEndTunnelAreNotRelayed() {
+    node.exec("ip link set cni0 down");
+    node.exec("ip link set cni0 name ipsec0 up");
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var kind = NftQuotaTrafficAlarm.UNRELAYED;
+      var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+      await().until(alarm::isInstalled);
+      var send = "for i in 1 2 3; do printf '\\0\\0\\0\\0IKE' >/dev/udp/198.51.100.2/4520; done";
 
-            assertThat(connectFromPod())
-                    .as("a refusal is a response")
-                    .isEqualTo(EchoServer.REFUSED);
-            await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
+      pod.exec("bash", send);
+      await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
 
-            peer.exec("iptables -A INPUT -p tcp -j DROP");
-            assertThat(connectFromPod()).isEqualTo(EchoServer.TIMED_OUT);
-            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
-        }
+      node.exec("iptables -A FORWARD -i ipsec0 -j DROP");
+      pod.exec("bash", send);
+      await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
     }
+  }
 
-    @Test
-    void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
-        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var alarm =
-                    NftQuotaTrafficAlarm.UNRELAYED.arm(
-                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(
-                    NftTableName.MONITOR.shortName(),
-                    NftQuotaTrafficAlarm.UNRELAYED.quota(),
-                    alarm::fire);
-            await().until(alarm::isInstalled);
-            var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
-            assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES)))
-                    .isTrue();
-            node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
-            assertThat(pod.succeeds(ping.formatted(56))).isFalse();
-            await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+  @Test
+  void alarmsShareTheirBaseChainsAndFireSeparately() {
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var traffic = new AtomicInteger();
+      var armed = new ArrayList<NftQuotaTrafficAlarm.ArmedAlarm>();
+      for (var kind : List.of(NftQuotaTrafficAlarm.TRAFFIC, NftQuotaTrafficAlarm.UNANSWERED)) {
+        var fired = kind == NftQuotaTrafficAlarm.TRAFFIC ? traffic : alarms;
+        var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, fired::incrementAndGet);
+        kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+        armed.add(alarm);
+      }
+      await().until(() -> armed.stream().allMatch(NftQuotaTrafficAlarm.ArmedAlarm::isInstalled));
+      assertThat(node.exec("nft list ruleset"))
+          .containsOnlyOnce("jump traffic_in")
+          .containsOnlyOnce("hook forward")
+          .containsOnlyOnce("hook postrouting");
 
-            assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES)))
-                    .isFalse();
-            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
-        }
+      assertThat(connectFromPod()).isEqualTo(EchoServer.REFUSED);
+      await().atMost(Duration.ofSeconds(5)).until(() -> traffic.get() == 1);
+      assertThat(alarms).hasValue(0);
     }
+  }
 
-    @Test
-    void firesWhenIkeMessagesOfAnEndToEndTunnelAreNotRelayed() {
-        node.exec("ip link set cni0 down");
-        node.exec("ip link set cni0 name ipsec0 up");
-        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var kind = NftQuotaTrafficAlarm.UNRELAYED;
-            var alarm =
-                    kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
-            await().until(alarm::isInstalled);
-            var send =
-                    "for i in 1 2 3; do printf '\\0\\0\\0\\0IKE' >/dev/udp/198.51.100.2/4520; done";
+  @Test
+  void packetsSkipTheTrafficAlarmUntilItIsArmedAgain() {
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var kind = NftQuotaTrafficAlarm.TRAFFIC;
+      var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+      await().until(alarm::isInstalled);
 
-            pod.exec("bash", send);
-            await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+      connectFromPod();
+      await().until(() -> !node.exec("nft list ruleset").contains("jump traffic comment"));
+      assertThat(alarms).hasValue(1);
 
-            node.exec("iptables -A FORWARD -i ipsec0 -j DROP");
-            pod.exec("bash", send);
-            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
-        }
-    }
-
-    @Test
-    void alarmsShareTheirBaseChainsAndFireSeparately() {
-        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var traffic = new AtomicInteger();
-            var armed = new ArrayList<NftQuotaTrafficAlarm.ArmedAlarm>();
-            for (var kind :
-                    List.of(NftQuotaTrafficAlarm.TRAFFIC, NftQuotaTrafficAlarm.UNANSWERED)) {
-                var fired = kind == NftQuotaTrafficAlarm.TRAFFIC ? traffic : alarms;
-                var alarm =
-                        kind.arm(
-                                node.commands(), () -> null, Duration.ZERO, fired::incrementAndGet);
-                kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
-                armed.add(alarm);
-            }
-            await().until(() ->
-                    armed.stream().allMatch(NftQuotaTrafficAlarm.ArmedAlarm::isInstalled));
-            assertThat(node.exec("nft list ruleset"))
-                    .containsOnlyOnce("jump traffic_in")
-                    .containsOnlyOnce("hook forward")
-                    .containsOnlyOnce("hook postrouting");
-
-            assertThat(connectFromPod()).isEqualTo(EchoServer.REFUSED);
-            await().atMost(Duration.ofSeconds(5)).until(() -> traffic.get() == 1);
-            assertThat(alarms).hasValue(0);
-        }
-    }
-
-    @Test
-    void packetsSkipTheTrafficAlarmUntilItIsArmedAgain() {
-        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var kind = NftQuotaTrafficAlarm.TRAFFIC;
-            var alarm =
-                    kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
-            await().until(alarm::isInstalled);
-
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() -> {
             connectFromPod();
-            await().until(() -> !node.exec("nft list ruleset").contains("jump traffic comment"));
-            assertThat(alarms).hasValue(1);
-
-            await().atMost(Duration.ofMinutes(1))
-                    .pollInterval(Duration.ofSeconds(1))
-                    .until(() -> {
-                        connectFromPod();
-                        return alarms.get() == 2;
-                    });
-        }
+            return alarms.get() == 2;
+          });
     }
+  }
 
-    @Test
-    void retriesFailedInstallation(@TempDir Path directory) {
-        var failsOnce =
-                "test -e %s || { touch %1$s; exit 1; }; exec \"$@\""
-                        .formatted(directory.resolve("failed"));
-        var commands =
-                new CommandRunner(List.of("sh", "-c", failsOnce, "sh")).inNamespace(node.path());
-        var alarm = NftQuotaTrafficAlarm.TRAFFIC.arm(commands, () -> null, Duration.ZERO, () -> {});
-        await().until(alarm::isInstalled);
-        assertThat(directory.resolve("failed")).exists();
-    }
+  @Test
+  void retriesFailedInstallation(@TempDir Path directory) {
+    var failsOnce =
+        "test -e %s || { touch %1$s; exit 1; }; exec \"$@\"".formatted(directory.resolve("failed"));
+    var commands = new CommandRunner(List.of("sh", "-c", failsOnce, "sh")).inNamespace(node.path());
+    var alarm = NftQuotaTrafficAlarm.TRAFFIC.arm(commands, () -> null, Duration.ZERO, () -> {});
+    await().until(alarm::isInstalled);
+    assertThat(directory.resolve("failed")).exists();
+  }
 
-    private String connectFromPod() {
-        return pod.inside(() -> EchoServer.connect(null, "198.51.100.2", 9));
-    }
+  private String connectFromPod() {
+    return pod.inside(() -> EchoServer.connect(null, "198.51.100.2", 9));
+  }
 }

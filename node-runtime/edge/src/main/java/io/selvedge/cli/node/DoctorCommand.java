@@ -27,70 +27,68 @@ import picocli.CommandLine.Parameters;
  * checks.
  */
 @Command(
-        name = "doctor",
-        description = {
-            "Run health checks on all nodes and list the problems. Errors are"
-                    + " marked with '!'. Warnings, such as an offline site, are marked with '-'.",
-            "On an edge node, only that node is checked. Exits with 1 if there is an error."
-        },
-        footer = {"  selvedge doctor", "  selvedge doctor edge1 -o json"})
+    name = "doctor",
+    description = {
+      "Run health checks on all nodes and list the problems. Errors are"
+          + " marked with '!'. Warnings, such as an offline site, are marked with '-'.",
+      "On an edge node, only that node is checked. Exits with 1 if there is an error."
+    },
+    footer = {"  selvedge doctor", "  selvedge doctor edge1 -o json"})
 public final class DoctorCommand extends CliCommand {
 
-    @Parameters(arity = "0..1", paramLabel = "NAME", description = "Check only this node or site.")
-    private @Nullable String name;
+  @Parameters(arity = "0..1", paramLabel = "NAME", description = "Check only this node or site.")
+  private @Nullable String name;
 
-    @Mixin private final FabricQueryClient api;
-    @Mixin private OutputOption output;
-    @Mixin private WatchOption watch;
+  @Mixin private final FabricQueryClient api;
+  @Mixin private OutputOption output;
+  @Mixin private WatchOption watch;
 
-    public DoctorCommand(FabricQueryClient api) {
-        this.api = api;
+  public DoctorCommand(FabricQueryClient api) {
+    this.api = api;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    return watch.run(spec, output, this::print);
+  }
+
+  private FabricHealth checks() throws IOException {
+    try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
+      return api.query(new DiagnosticsRequest.Checks(null, name, null), FabricHealth.class);
     }
+  }
 
-    @Override
-    public Integer call() throws IOException {
-        return watch.run(spec, output, this::print);
-    }
+  private ExitCode print(PrintWriter out) throws IOException {
+    var health = checks();
+    output.print(out, () -> text(health), () -> health);
+    return health.firstError().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+  }
 
-    private FabricHealth checks() throws IOException {
-        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-            return api.query(new DiagnosticsRequest.Checks(null, name, null), FabricHealth.class);
-        }
+  private static String text(FabricHealth health) {
+    var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS");
+    for (var node : health.nodes()) {
+      table.row(
+          node.node(),
+          node.state(),
+          node.responded() ? "%d of %d healthy".formatted(node.healthy(), node.tunnels()) : "",
+          node.responded() ? node.current() ? "synced" : "outdated" : "",
+          node.roundTripMillis() == null ? "" : node.roundTripMillis() + " ms",
+          node.lossPercent() == null ? "" : node.lossPercent() + "%");
     }
-
-    private ExitCode print(PrintWriter out) throws IOException {
-        var health = checks();
-        output.print(out, () -> text(health), () -> health);
-        return health.firstError().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
-    }
-
-    private static String text(FabricHealth health) {
-        var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS");
-        for (var node : health.nodes()) {
-            table.row(
-                    node.node(),
-                    node.state(),
-                    node.responded()
-                            ? "%d of %d healthy".formatted(node.healthy(), node.tunnels())
-                            : "",
-                    node.responded() ? node.current() ? "synced" : "outdated" : "",
-                    node.roundTripMillis() == null ? "" : node.roundTripMillis() + " ms",
-                    node.lossPercent() == null ? "" : node.lossPercent() + "%");
-        }
-        long offline = health.nodes().stream().filter(NodeCheckResult::isOffline).count();
-        return "%s%s%d of %d nodes are healthy%s%s%n"
-                .formatted(
-                        table.toSummary("nodes", "HEALTH", "healthy")
-                                + new RemoteClusterTable(health.clusters()).table(),
-                        Terminal.problemSummary(health.allProblems()),
-                        health.nodes().stream()
-                                .filter(node ->
-                                        node.health() == PathHealth.HEALTHY && node.current())
-                                .count(),
-                        health.nodes().size(),
-                        offline == 0 ? "" : ", %d offline".formatted(offline),
-                        health.rejections().isEmpty()
-                                ? ""
-                                : ", but part of the desired state was not accepted; for details, run 'selvedge get' on a cloud node");
-    }
+    long offline = health.nodes().stream().filter(NodeCheckResult::isOffline).count();
+    return "%s%s%d of %d nodes are healthy%s%s%n"
+        .formatted(
+            table.toSummary("nodes", "HEALTH", "healthy")
+                + new RemoteClusterTable(health.clusters()).table(),
+            Terminal.problemSummary(health.allProblems()),
+            health.nodes().stream()
+                .filter(node -> node.health() == PathHealth.HEALTHY && node.current())
+                .count(),
+            health.nodes().size(),
+            offline == 0 ? "" : ", %d offline".formatted(offline),
+            health.rejections().isEmpty()
+                ? ""
+                : ", but part of the desired state was not accepted; for details, run 'selvedge"
+                    + " get' on a cloud node");
+  }
 }

@@ -11,20 +11,20 @@ import java.util.function.Function;
  * than most commands take to run.
  */
 public record LazySubcommands(List<String> names, Function<String, Object> factory) {
-    /** The empty set, for a CLI that has only the commands of a node's host. */
-    public static final LazySubcommands NONE =
-            new LazySubcommands(
-                    List.of(),
-                    name -> {
-                        throw unknown(name);
-                    });
+  /** The empty set, for a CLI that has only the commands of a node's host. */
+  public static final LazySubcommands NONE =
+      new LazySubcommands(
+          List.of(),
+          name -> {
+            throw unknown(name);
+          });
 
-    public LazySubcommands {
-        names = List.copyOf(names);
-    }
+  public LazySubcommands {
+    names = List.copyOf(names);
+  }
 
-    /** Returns the exception to throw for an unknown command name. */
-    public static IllegalArgumentException unknown(String name) {
-        return new IllegalArgumentException("unknown command: " + name);
-    }
+  /** Returns the exception to throw for an unknown command name. */
+  public static IllegalArgumentException unknown(String name) {
+    return new IllegalArgumentException("unknown command: " + name);
+  }
 }

@@ -30,102 +30,98 @@ import picocli.CommandLine.Model.CommandSpec;
  * image. The command shows the local node, and works without the cloud.
  */
 @Command(
-        name = "status",
-        description = {
-            "Show the health and the tunnels of this node.",
-            "On a cloud node, the same command shows the whole fabric."
-        },
-        footer = {"  selvedge status", "  selvedge status -o json"})
+    name = "status",
+    description = {
+      "Show the health and the tunnels of this node.",
+      "On a cloud node, the same command shows the whole fabric."
+    },
+    footer = {"  selvedge status", "  selvedge status -o json"})
 public final class LocalStatusCommand extends CliCommand {
-    @Mixin private NodeSocketClient node;
-    @Mixin private OutputOption output;
-    @Mixin private WatchOption watch;
-    @Mixin private HealthWaitOptions healthWait;
+  @Mixin private NodeSocketClient node;
+  @Mixin private OutputOption output;
+  @Mixin private WatchOption watch;
+  @Mixin private HealthWaitOptions healthWait;
 
-    LocalStatusCommand() {}
+  LocalStatusCommand() {}
 
-    /** Creates the command with the options that another command has parsed. */
-    public LocalStatusCommand(
-            CommandSpec spec,
-            NodeSocketClient node,
-            OutputOption output,
-            WatchOption watch,
-            HealthWaitOptions healthWait) {
-        this.spec = spec;
-        this.node = node;
-        this.output = output;
-        this.watch = watch;
-        this.healthWait = healthWait;
+  /** Creates the command with the options that another command has parsed. */
+  public LocalStatusCommand(
+      CommandSpec spec,
+      NodeSocketClient node,
+      OutputOption output,
+      WatchOption watch,
+      HealthWaitOptions healthWait) {
+    this.spec = spec;
+    this.node = node;
+    this.output = output;
+    this.watch = watch;
+    this.healthWait = healthWait;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var timeout = healthWait.await(() -> problem(status()));
+    int code = watch.run(spec, output, this::print);
+    if (timeout != null) {
+      throw timeout;
     }
+    return code;
+  }
 
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        var timeout = healthWait.await(() -> problem(status()));
-        int code = watch.run(spec, output, this::print);
-        if (timeout != null) {
-            throw timeout;
-        }
-        return code;
-    }
+  private NodeStatus status() throws IOException {
+    var reply = NodeSocketClient.request(node.requirePath(), "status");
+    return Json.read(new String(reply, StandardCharsets.UTF_8), NodeStatus.class);
+  }
 
-    private NodeStatus status() throws IOException {
-        var reply = NodeSocketClient.request(node.requirePath(), "status");
-        return Json.read(new String(reply, StandardCharsets.UTF_8), NodeStatus.class);
-    }
+  private ExitCode print(PrintWriter out) throws IOException {
+    var status = status();
+    output.print(out, () -> text(status), () -> status);
+    return ExitCode.DONE;
+  }
 
-    private ExitCode print(PrintWriter out) throws IOException {
-        var status = status();
-        output.print(out, () -> text(status), () -> status);
-        return ExitCode.DONE;
+  private static String problem(NodeStatus status) {
+    if (status.health() != PathHealth.HEALTHY) {
+      return "the health of this node is " + lower(status.health());
     }
+    return status.inSync() ? "" : "this node has not applied the latest records";
+  }
 
-    private static String problem(NodeStatus status) {
-        if (status.health() != PathHealth.HEALTHY) {
-            return "the health of this node is " + lower(status.health());
-        }
-        return status.inSync() ? "" : "this node has not applied the latest records";
+  private static String text(NodeStatus status) {
+    var node =
+        new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS")
+            .row(
+                status.node(),
+                lower(status.health()),
+                Texts.join(",", status.roles()),
+                Objects.toString(status.site(), ""),
+                Objects.toString(status.fabricAddress(), ""),
+                status.inSync() ? "synced" : "outdated");
+    var tunnels =
+        new TextTable("PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "KEY-EXCHANGE", "PROBLEM");
+    for (var tunnel : status.tunnels()) {
+      var fault = tunnel.fault();
+      tunnels.row(
+          tunnel.peer(),
+          lower(tunnel.health()),
+          lower(tunnel.state()),
+          lower(tunnel.path()),
+          Objects.toString(tunnel.relay(), ""),
+          tunnel.ikeIds().isEmpty() ? "" : tunnel.postQuantum() ? "post-quantum" : "classical",
+          fault == null ? "" : fault.message());
     }
-
-    private static String text(NodeStatus status) {
-        var node =
-                new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS")
-                        .row(
-                                status.node(),
-                                lower(status.health()),
-                                Texts.join(",", status.roles()),
-                                Objects.toString(status.site(), ""),
-                                Objects.toString(status.fabricAddress(), ""),
-                                status.inSync() ? "synced" : "outdated");
-        var tunnels =
-                new TextTable(
-                        "PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "KEY-EXCHANGE", "PROBLEM");
-        for (var tunnel : status.tunnels()) {
-            var fault = tunnel.fault();
-            tunnels.row(
-                    tunnel.peer(),
-                    lower(tunnel.health()),
-                    lower(tunnel.state()),
-                    lower(tunnel.path()),
-                    Objects.toString(tunnel.relay(), ""),
-                    tunnel.ikeIds().isEmpty()
-                            ? ""
-                            : tunnel.postQuantum() ? "post-quantum" : "classical",
-                    fault == null ? "" : fault.message());
-        }
-        var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
-        text.append("\nESP backend: ").append(status.esp());
-        text.append(
-                status.espFallback() == null ? "\n" : " (%s)\n".formatted(status.espFallback()));
-        var addresses = status.podAddresses();
-        if (!addresses.isEmpty()) {
-            text.append(
-                    "pod addresses: %d used, %d free\n"
-                            .formatted(addresses.get("used"), addresses.get("free")));
-        }
-        text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));
-        var clusters = new RemoteClusterTable(status.clusters());
-        text.append(clusters.table()).append(clusters.findings());
-        status.faults().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
-        return text.toString();
+    var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
+    text.append("\nESP backend: ").append(status.esp());
+    text.append(status.espFallback() == null ? "\n" : " (%s)\n".formatted(status.espFallback()));
+    var addresses = status.podAddresses();
+    if (!addresses.isEmpty()) {
+      text.append(
+          "pod addresses: %d used, %d free\n"
+              .formatted(addresses.get("used"), addresses.get("free")));
     }
+    text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));
+    var clusters = new RemoteClusterTable(status.clusters());
+    text.append(clusters.table()).append(clusters.findings());
+    status.faults().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
+    return text.toString();
+  }
 }

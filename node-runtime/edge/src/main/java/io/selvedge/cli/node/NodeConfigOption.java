@@ -11,17 +11,17 @@ import picocli.CommandLine.Option;
  * installed on this host.
  */
 class NodeConfigOption {
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "Configuration file of the node (default: ${DEFAULT-VALUE}).")
-    private Path config = NodeSettings.DEFAULT_FILE;
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "Configuration file of the node (default: ${DEFAULT-VALUE}).")
+  private Path config = NodeSettings.DEFAULT_FILE;
 
-    final Path config() {
-        return config.toAbsolutePath();
-    }
+  final Path config() {
+    return config.toAbsolutePath();
+  }
 
-    final NodeSettings settings() {
-        return NodeSettings.load(config);
-    }
+  final NodeSettings settings() {
+    return NodeSettings.load(config);
+  }
 }

@@ -12,25 +12,25 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code selvedge version}, which prints the Selvedge and Java versions. */
 @Command(
-        name = "version",
-        description = "Show the Selvedge and Java versions.",
-        footer = "  selvedge version -o json")
+    name = "version",
+    description = "Show the Selvedge and Java versions.",
+    footer = "  selvedge version -o json")
 public final class VersionCommand extends CliCommand {
-    /** The versions of Selvedge and of Java, from {@code selvedge version}. */
-    record Output(String version, String java) {}
+  /** The versions of Selvedge and of Java, from {@code selvedge version}. */
+  record Output(String version, String java) {}
 
-    @Mixin private OutputOption output;
+  @Mixin private OutputOption output;
 
-    @Override
-    public Integer call() throws IOException {
-        var facts = new Output(BuildVersion.read(), Runtime.version().toString());
-        var line = line();
-        output.print(out(), () -> line, () -> facts);
-        return ExitCode.DONE.code();
-    }
+  @Override
+  public Integer call() throws IOException {
+    var facts = new Output(BuildVersion.read(), Runtime.version().toString());
+    var line = line();
+    output.print(out(), () -> line, () -> facts);
+    return ExitCode.DONE.code();
+  }
 
-    /** Returns the version line, which every command's {@code --version} option also prints. */
-    static String line() throws IOException {
-        return "selvedge %s (Java %s)%n".formatted(BuildVersion.read(), Runtime.version());
-    }
+  /** Returns the version line, which every command's {@code --version} option also prints. */
+  static String line() throws IOException {
+    return "selvedge %s (Java %s)%n".formatted(BuildVersion.read(), Runtime.version());
+  }
 }

@@ -26,117 +26,116 @@ import picocli.CommandLine.Parameters;
  * pods of two nodes, the network policies that decide about a connection, and how to fix a failure.
  */
 @Command(
-        name = "why-not",
-        description = {
-            "Find out why pods on nodes A and B cannot reach each other. Shows the"
-                    + " first broken step (link) of the path, such as the route, the tunnel"
-                    + " or the firewall, and how to fix it.",
-            "For two pods and a port, also shows the network policy and rule that allow or"
-                    + " deny the connection at each end.",
-            "Exits with 1 if a check fails, and with 3 if a node does not respond."
-        },
-        footer = {
-            "  selvedge why-not edge1 edge2",
-            "  selvedge why-not 10.244.1.9 10.244.2.7 --explain",
-            "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
-        })
+    name = "why-not",
+    description = {
+      "Find out why pods on nodes A and B cannot reach each other. Shows the"
+          + " first broken step (link) of the path, such as the route, the tunnel"
+          + " or the firewall, and how to fix it.",
+      "For two pods and a port, also shows the network policy and rule that allow or"
+          + " deny the connection at each end.",
+      "Exits with 1 if a check fails, and with 3 if a node does not respond."
+    },
+    footer = {
+      "  selvedge why-not edge1 edge2",
+      "  selvedge why-not 10.244.1.9 10.244.2.7 --explain",
+      "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
+    })
 public final class WhyNotCommand extends CliCommand {
 
-    @Mixin private final FabricQueryClient api;
+  @Mixin private final FabricQueryClient api;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "A",
-            description =
-                    "Source: a pod as NAME or NAMESPACE/NAME, a node name or an IP address."
-                            + " For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
-    private String from = "";
+  @Parameters(
+      index = "0",
+      paramLabel = "A",
+      description =
+          "Source: a pod as NAME or NAMESPACE/NAME, a node name or an IP address."
+              + " For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
+  private String from = "";
 
-    @Parameters(
-            index = "1",
-            paramLabel = "B",
-            description =
-                    "Destination, given in the same way as A, or a Service as"
-                            + " service/NAMESPACE/NAME or by its cluster IP. B:PORT is short for --port.")
-    private String to = "";
+  @Parameters(
+      index = "1",
+      paramLabel = "B",
+      description =
+          "Destination, given in the same way as A, or a Service as"
+              + " service/NAMESPACE/NAME or by its cluster IP. B:PORT is short for --port.")
+  private String to = "";
 
-    @Option(
-            names = "--port",
-            paramLabel = "PORT",
-            description =
-                    "Check the network policies for this port of B: a number or the name of a"
-                            + " container or Service port, optionally followed by /tcp, /udp or /sctp.")
-    private @Nullable String port;
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description =
+          "Check the network policies for this port of B: a number or the name of a"
+              + " container or Service port, optionally followed by /tcp, /udp or /sctp.")
+  private @Nullable String port;
 
-    @Option(
-            names = "--explain",
-            description = "Show every link in both directions, with the records that configure it.")
-    private boolean explain;
+  @Option(
+      names = "--explain",
+      description = "Show every link in both directions, with the records that configure it.")
+  private boolean explain;
 
-    @Mixin private NamespaceOption namespace;
-    @Mixin private OutputOption output;
+  @Mixin private NamespaceOption namespace;
+  @Mixin private OutputOption output;
 
-    public WhyNotCommand(FabricQueryClient api) {
-        this.api = api;
+  public WhyNotCommand(FabricQueryClient api) {
+    this.api = api;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+
+    var request = new DiagnosticsRequest.Explain(namespace.qualify(from), target(), null);
+    ExplainReply answer;
+    try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
+      answer = api.query(request, ExplainReply.class);
     }
+    output.print(
+        out(),
+        () ->
+            explain
+                ? PathCheckFormatter.allLinks(withNodeNames(answer))
+                : PathCheckFormatter.verdict(withNodeNames(answer)),
+        () -> answer);
+    return code(answer).code();
+  }
 
-    @Override
-    public Integer call() throws IOException {
-
-        var request = new DiagnosticsRequest.Explain(namespace.qualify(from), target(), null);
-        ExplainReply answer;
-        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-            answer = api.query(request, ExplainReply.class);
-        }
-        output.print(
-                out(),
-                () ->
-                        explain
-                                ? PathCheckFormatter.allLinks(withNodeNames(answer))
-                                : PathCheckFormatter.verdict(withNodeNames(answer)),
-                () -> answer);
-        return code(answer).code();
+  private String target() {
+    try {
+      if (port == null && namespace.name() == null) {
+        return to;
+      }
+      var given = ConnectionTarget.parse(to);
+      var target =
+          new ConnectionTarget(namespace.qualify(given.server()), given.port(), given.protocol());
+      return (port == null ? target : target.withPort(port)).toString();
+    } catch (IllegalArgumentException invalid) {
+      throw new CommandException(ExitCode.USAGE, invalid);
     }
+  }
 
-    private String target() {
-        try {
-            if (port == null && namespace.name() == null) {
-                return to;
-            }
-            var given = ConnectionTarget.parse(to);
-            var target =
-                    new ConnectionTarget(
-                            namespace.qualify(given.server()), given.port(), given.protocol());
-            return (port == null ? target : target.withPort(port)).toString();
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandException(ExitCode.USAGE, invalid);
-        }
+  /**
+   * Returns the exit code for a response. If a node did not respond, the result is unknown and the
+   * command does not report success.
+   */
+  private static ExitCode code(ExplainReply answer) {
+    if (answer.broken() != null) {
+      return ExitCode.FAILED;
     }
+    var policy = answer.policy();
+    return answer.isComplete()
+            && (policy == null || policy.verdict() != PolicyCheckResult.Outcome.UNKNOWN)
+        ? ExitCode.DONE
+        : ExitCode.UNREACHABLE;
+  }
 
-    /**
-     * Returns the exit code for a response. If a node did not respond, the result is unknown and
-     * the command does not report success.
-     */
-    private static ExitCode code(ExplainReply answer) {
-        if (answer.broken() != null) {
-            return ExitCode.FAILED;
-        }
-        var policy = answer.policy();
-        return answer.isComplete()
-                        && (policy == null || policy.verdict() != PolicyCheckResult.Outcome.UNKNOWN)
-                ? ExitCode.DONE
-                : ExitCode.UNREACHABLE;
-    }
-
-    /**
-     * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
-     * their names.
-     */
-    private static ExplainReply withNodeNames(ExplainReply answer) {
-        var json =
-                Json.write(answer)
-                        .replace(answer.subjects().getFirst(), answer.from())
-                        .replace(answer.subjects().getLast(), answer.to());
-        return Json.read(json, ExplainReply.class);
-    }
+  /**
+   * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
+   * their names.
+   */
+  private static ExplainReply withNodeNames(ExplainReply answer) {
+    var json =
+        Json.write(answer)
+            .replace(answer.subjects().getFirst(), answer.from())
+            .replace(answer.subjects().getLast(), answer.to());
+    return Json.read(json, ExplainReply.class);
+  }
 }

@@ -9,23 +9,23 @@ import org.jspecify.annotations.Nullable;
  * is the process exit code.
  */
 public class CommandException extends RuntimeException {
-    private final ExitCode code;
+  private final ExitCode code;
 
-    public CommandException(ExitCode code, String message) {
-        this(code, message, null);
-    }
+  public CommandException(ExitCode code, String message) {
+    this(code, message, null);
+  }
 
-    public CommandException(ExitCode code, String message, @Nullable Throwable cause) {
-        super(message, cause);
-        this.code = code;
-    }
+  public CommandException(ExitCode code, String message, @Nullable Throwable cause) {
+    super(message, cause);
+    this.code = code;
+  }
 
-    /** Creates an exception with the message of its cause. */
-    public CommandException(ExitCode code, Exception cause) {
-        this(code, String.valueOf(cause.getMessage()), cause);
-    }
+  /** Creates an exception with the message of its cause. */
+  public CommandException(ExitCode code, Exception cause) {
+    this(code, String.valueOf(cause.getMessage()), cause);
+  }
 
-    public ExitCode code() {
-        return code;
-    }
+  public ExitCode code() {
+    return code;
+  }
 }

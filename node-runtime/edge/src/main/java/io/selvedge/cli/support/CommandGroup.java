@@ -11,14 +11,13 @@ import picocli.CommandLine.ParameterException;
  */
 public abstract class CommandGroup extends CliCommand {
 
-    @Override
-    public Integer call() {
-        var names =
-                spec.subcommands().entrySet().stream()
-                        .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
-                        .map(each -> each.getKey())
-                        .collect(Collectors.joining(", "));
-        throw new ParameterException(
-                spec.commandLine(), "missing subcommand: specify one of " + names);
-    }
+  @Override
+  public Integer call() {
+    var names =
+        spec.subcommands().entrySet().stream()
+            .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
+            .map(each -> each.getKey())
+            .collect(Collectors.joining(", "));
+    throw new ParameterException(spec.commandLine(), "missing subcommand: specify one of " + names);
+  }
 }

@@ -10,22 +10,22 @@ import java.util.List;
  * list of next steps.
  */
 public final class CommandResultPrinter {
-    private CommandResultPrinter() {}
+  private CommandResultPrinter() {}
 
-    public static void print(PrintWriter out, String done, String... nextSteps) {
-        out.println(Terminal.wrap(done));
-        printNextSteps(out, nextSteps);
-    }
+  public static void print(PrintWriter out, String done, String... nextSteps) {
+    out.println(Terminal.wrap(done));
+    printNextSteps(out, nextSteps);
+  }
 
-    public static void print(PrintWriter out, String done, List<String> nextSteps) {
-        print(out, done, nextSteps.toArray(String[]::new));
-    }
+  public static void print(PrintWriter out, String done, List<String> nextSteps) {
+    print(out, done, nextSteps.toArray(String[]::new));
+  }
 
-    /** Prints additional next steps as list items. */
-    public static void printNextSteps(PrintWriter out, String... steps) {
-        for (var line : steps) {
-            out.println(Terminal.wrap("  - " + line));
-        }
-        out.flush();
+  /** Prints additional next steps as list items. */
+  public static void printNextSteps(PrintWriter out, String... steps) {
+    for (var line : steps) {
+      out.println(Terminal.wrap("  - " + line));
     }
+    out.flush();
+  }
 }

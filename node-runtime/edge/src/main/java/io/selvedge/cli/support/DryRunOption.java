@@ -17,49 +17,48 @@ import picocli.CommandLine.ParameterException;
  * kubectl, the option accepts the values {@code client}, {@code server} and {@code none}.
  */
 public final class DryRunOption {
-    @Option(
-            names = "--dry-run",
-            preprocessor = ValuePreprocessor.class,
-            description = "Show what the command would do, and change nothing.")
-    private boolean dryRun;
+  @Option(
+      names = "--dry-run",
+      preprocessor = ValuePreprocessor.class,
+      description = "Show what the command would do, and change nothing.")
+  private boolean dryRun;
 
-    /** Returns whether a parsed command has this option, and the option is set. */
-    public static boolean isSetIn(CommandSpec command) {
-        var option = command.findOption("--dry-run");
-        return option != null && Boolean.TRUE.equals(option.getValue());
-    }
+  /** Returns whether a parsed command has this option, and the option is set. */
+  public static boolean isSetIn(CommandSpec command) {
+    var option = command.findOption("--dry-run");
+    return option != null && Boolean.TRUE.equals(option.getValue());
+  }
 
-    public boolean isSet() {
-        return dryRun;
-    }
+  public boolean isSet() {
+    return dryRun;
+  }
 
-    /**
-     * Prints the result of a dry run and returns the exit code.
-     *
-     * @param action a sentence that starts with "would"
-     */
-    public int report(PrintWriter out, String action, String... details) {
-        CommandResultPrinter.print(out, action + " (dry run: nothing was changed)", details);
-        return ExitCode.DONE.code();
-    }
+  /**
+   * Prints the result of a dry run and returns the exit code.
+   *
+   * @param action a sentence that starts with "would"
+   */
+  public int report(PrintWriter out, String action, String... details) {
+    CommandResultPrinter.print(out, action + " (dry run: nothing was changed)", details);
+    return ExitCode.DONE.code();
+  }
 
-    /** Reads a value only after an equals sign, so that the next argument is never consumed. */
-    static final class ValuePreprocessor implements IParameterPreprocessor {
-        @Override
-        public boolean preprocess(
-                Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
-            if (!"=".equals(info.get("separator"))) {
-                return false;
-            }
-            var value = args.pop();
-            if (!Set.of("client", "server", "true", "none", "false").contains(value)) {
-                throw new ParameterException(
-                        command.commandLine(),
-                        "invalid --dry-run value '%s': use client, server or none"
-                                .formatted(value));
-            }
-            option.setValue(!value.equals("none") && !value.equals("false"));
-            return true;
-        }
+  /** Reads a value only after an equals sign, so that the next argument is never consumed. */
+  static final class ValuePreprocessor implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+      if (!"=".equals(info.get("separator"))) {
+        return false;
+      }
+      var value = args.pop();
+      if (!Set.of("client", "server", "true", "none", "false").contains(value)) {
+        throw new ParameterException(
+            command.commandLine(),
+            "invalid --dry-run value '%s': use client, server or none".formatted(value));
+      }
+      option.setValue(!value.equals("none") && !value.equals("false"));
+      return true;
     }
+  }
 }

@@ -14,28 +14,28 @@ import java.util.function.Consumer;
  * down. Not thread-safe.
  */
 public final class PeerRecoveryListener implements Consumer<NodeInput> {
-    private final Consumer<Set<Subject>> listener;
-    private final Set<Subject> down = new HashSet<>();
+  private final Consumer<Set<Subject>> listener;
+  private final Set<Subject> down = new HashSet<>();
 
-    public PeerRecoveryListener(Consumer<Set<Subject>> listener) {
-        this.listener = listener;
-    }
+  public PeerRecoveryListener(Consumer<Set<Subject>> listener) {
+    this.listener = listener;
+  }
 
-    @Override
-    public void accept(NodeInput input) {
-        if (input instanceof NodeInput.PeersProbed(var peers)) {
-            var recovered = new HashSet<Subject>();
-            down.retainAll(peers.keySet());
-            peers.forEach((peer, probed) -> {
-                if (probed.health() == PathHealth.DOWN) {
-                    down.add(peer);
-                } else if (probed.health() != PathHealth.UNKNOWN && down.remove(peer)) {
-                    recovered.add(peer);
-                }
-            });
-            if (!recovered.isEmpty()) {
-                listener.accept(recovered);
-            }
+  @Override
+  public void accept(NodeInput input) {
+    if (input instanceof NodeInput.PeersProbed(var peers)) {
+      var recovered = new HashSet<Subject>();
+      down.retainAll(peers.keySet());
+      peers.forEach((peer, probed) -> {
+        if (probed.health() == PathHealth.DOWN) {
+          down.add(peer);
+        } else if (probed.health() != PathHealth.UNKNOWN && down.remove(peer)) {
+          recovered.add(peer);
         }
+      });
+      if (!recovered.isEmpty()) {
+        listener.accept(recovered);
+      }
     }
+  }
 }

@@ -14,25 +14,25 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class QueryReplyTracker {
-    private record Reply(Instant at, boolean isLatestQuery) {}
+  private record Reply(Instant at, boolean isLatestQuery) {}
 
-    private final Map<IpAddress, Reply> replies = new ConcurrentHashMap<>();
+  private final Map<IpAddress, Reply> replies = new ConcurrentHashMap<>();
 
-    /** Records the outcome of a query to the node with this fabric address. */
-    public void record(IpAddress node, boolean replied, Instant now) {
-        if (replied) {
-            replies.put(node, new Reply(now, true));
-        } else {
-            replies.computeIfPresent(node, (_, last) -> new Reply(last.at(), false));
-        }
+  /** Records the outcome of a query to the node with this fabric address. */
+  public void record(IpAddress node, boolean replied, Instant now) {
+    if (replied) {
+      replies.put(node, new Reply(now, true));
+    } else {
+      replies.computeIfPresent(node, (_, last) -> new Reply(last.at(), false));
     }
+  }
 
-    /**
-     * Returns when the node was last known to be online, or null if it has never replied. Queries
-     * are rare while nothing changes, so a node is considered online until a query fails.
-     */
-    public @Nullable Instant lastSeen(IpAddress node, Instant now) {
-        var reply = replies.get(node);
-        return reply == null ? null : reply.isLatestQuery() ? now : reply.at();
-    }
+  /**
+   * Returns when the node was last known to be online, or null if it has never replied. Queries are
+   * rare while nothing changes, so a node is considered online until a query fails.
+   */
+  public @Nullable Instant lastSeen(IpAddress node, Instant now) {
+    var reply = replies.get(node);
+    return reply == null ? null : reply.isLatestQuery() ? now : reply.at();
+  }
 }

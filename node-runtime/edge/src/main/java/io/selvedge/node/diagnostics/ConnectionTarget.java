@@ -17,67 +17,65 @@ import org.jspecify.annotations.Nullable;
  * @param protocol null if no protocol was given
  */
 public record ConnectionTarget(String server, String port, @Nullable TransportProtocol protocol) {
-    private static final String PORT_NAME = "(?=.*[a-z])[a-z0-9][-a-z0-9]{0,14}";
+  private static final String PORT_NAME = "(?=.*[a-z])[a-z0-9][-a-z0-9]{0,14}";
 
-    /**
-     * Parses a target.
-     *
-     * @throws IllegalArgumentException if the port or the protocol is invalid
-     */
-    public static ConnectionTarget parse(String text) {
-        int colon = text.lastIndexOf(':');
-        return colon < 0
-                        || ConnectivityExplainer.address(text) != null
-                        || CrossClusterAddressResolver.isQualified(text)
-                ? new ConnectionTarget(text, "", null)
-                : new ConnectionTarget(text.substring(0, colon), "", null)
-                        .withPort(text.substring(colon + 1));
-    }
+  /**
+   * Parses a target.
+   *
+   * @throws IllegalArgumentException if the port or the protocol is invalid
+   */
+  public static ConnectionTarget parse(String text) {
+    int colon = text.lastIndexOf(':');
+    return colon < 0
+            || ConnectivityExplainer.address(text) != null
+            || CrossClusterAddressResolver.isQualified(text)
+        ? new ConnectionTarget(text, "", null)
+        : new ConnectionTarget(text.substring(0, colon), "", null)
+            .withPort(text.substring(colon + 1));
+  }
 
-    /**
-     * Returns this target with a port such as {@code 80}, {@code 53/udp} or {@code http}.
-     *
-     * @throws IllegalArgumentException if the port is invalid, or if this target already has a port
-     */
-    public ConnectionTarget withPort(String text) {
-        if (!port.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "the port is given twice: use either SERVER:PORT or --port");
-        }
-        var parts = text.split("/", 2);
-        if (!parts[0].matches(PORT_NAME)
-                && !(parts[0].matches("[1-9]\\d{0,4}") && Integer.parseInt(parts[0]) <= 65_535)) {
-            throw new IllegalArgumentException(
-                    "invalid port '%s': use a number from 1 to 65535, or the name of a container port"
-                            .formatted(parts[0]));
-        }
-        return new ConnectionTarget(
-                server.replaceAll("^\\[|]$", ""),
-                parts[0],
-                parts.length == 1 ? null : protocol(parts[1]));
+  /**
+   * Returns this target with a port such as {@code 80}, {@code 53/udp} or {@code http}.
+   *
+   * @throws IllegalArgumentException if the port is invalid, or if this target already has a port
+   */
+  public ConnectionTarget withPort(String text) {
+    if (!port.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the port is given twice: use either SERVER:PORT or --port");
     }
+    var parts = text.split("/", 2);
+    if (!parts[0].matches(PORT_NAME)
+        && !(parts[0].matches("[1-9]\\d{0,4}") && Integer.parseInt(parts[0]) <= 65_535)) {
+      throw new IllegalArgumentException(
+          "invalid port '%s': use a number from 1 to 65535, or the name of a container port"
+              .formatted(parts[0]));
+    }
+    return new ConnectionTarget(
+        server.replaceAll("^\\[|]$", ""), parts[0], parts.length == 1 ? null : protocol(parts[1]));
+  }
 
-    private static TransportProtocol protocol(String text) {
-        try {
-            return TransportProtocol.valueOf(text.toUpperCase(Locale.ROOT));
-        } catch (IllegalArgumentException unknown) {
-            throw new IllegalArgumentException(
-                    "invalid protocol '%s': use tcp, udp or sctp".formatted(text), unknown);
-        }
+  private static TransportProtocol protocol(String text) {
+    try {
+      return TransportProtocol.valueOf(text.toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException unknown) {
+      throw new IllegalArgumentException(
+          "invalid protocol '%s': use tcp, udp or sctp".formatted(text), unknown);
     }
+  }
 
-    boolean hasNamedPort() {
-        return port.matches(PORT_NAME);
-    }
+  boolean hasNamedPort() {
+    return port.matches(PORT_NAME);
+  }
 
-    /** Returns the text that {@link #parse} accepts. */
-    @Override
-    public String toString() {
-        return port.isEmpty()
-                ? server
-                : (server.contains(":") ? "[" + server + "]" : server)
-                        + ":"
-                        + port
-                        + (protocol == null ? "" : "/" + EnumNames.lower(protocol));
-    }
+  /** Returns the text that {@link #parse} accepts. */
+  @Override
+  public String toString() {
+    return port.isEmpty()
+        ? server
+        : (server.contains(":") ? "[" + server + "]" : server)
+            + ":"
+            + port
+            + (protocol == null ? "" : "/" + EnumNames.lower(protocol));
+  }
 }

@@ -52,356 +52,337 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Calls block for at most a few seconds.
  */
 public final class DiagnosticsService {
-    /** The most edges that one health check queries. Each needs four TLS connections. */
-    static final int MAX_QUERIED_EDGES = 256;
+  /** The most edges that one health check queries. Each needs four TLS connections. */
+  static final int MAX_QUERIED_EDGES = 256;
 
-    private final StatusRegistry statusRegistry;
-    private final RemoteNodeClient remoteNodes;
-    private final PingService pings;
-    private final NodeStatisticsExchange statistics;
-    private final NodePairDiagnostics pairs;
-    private final PodConnectionDiagnostics connections;
-    private final Supplier<List<Problem>> problems;
-    private final Supplier<Map<String, NodeCheckResult>> reportedHealth;
-    private final NodeQueryRouter queryRouter;
-    private final SupportBundleTransfer bundles = new SupportBundleTransfer();
+  private final StatusRegistry statusRegistry;
+  private final RemoteNodeClient remoteNodes;
+  private final PingService pings;
+  private final NodeStatisticsExchange statistics;
+  private final NodePairDiagnostics pairs;
+  private final PodConnectionDiagnostics connections;
+  private final Supplier<List<Problem>> problems;
+  private final Supplier<Map<String, NodeCheckResult>> reportedHealth;
+  private final NodeQueryRouter queryRouter;
+  private final SupportBundleTransfer bundles = new SupportBundleTransfer();
 
+  /**
+   * Creates the diagnostics service for the local node.
+   *
+   * @param absenceReason returns the reason why the named node is not currently part of the fabric,
+   *     or empty if no reason is known
+   * @param problems returns a problem for each part of the desired state that the authority did not
+   *     accept
+   * @param reportedHealth returns the health of the nodes according to the audit log, by name
+   */
+  public DiagnosticsService(
+      StatusRegistry statusRegistry,
+      QueryTransport remoteNodes,
+      EchoSender echoSender,
+      PortTester portTester,
+      Function<String, Optional<String>> absenceReason,
+      Supplier<List<Problem>> problems,
+      Supplier<Map<String, NodeCheckResult>> reportedHealth) {
+    this.reportedHealth = reportedHealth;
+    this.problems = problems;
+    var nodeResolver = new NodeNameResolver(absenceReason);
+    this.statusRegistry = statusRegistry;
+    this.statistics = new NodeStatisticsExchange(statusRegistry);
+    this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
+    this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
+    this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
+    this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
+    this.connections =
+        new PodConnectionDiagnostics(statusRegistry, this.remoteNodes, nodeResolver, pairs);
+  }
+
+  public NodeStatisticsExchange statistics() {
+    return statistics;
+  }
+
+  /** The transport for queries to other nodes, which answer them with {@link #answerRemote}. */
+  @FunctionalInterface
+  public interface QueryTransport {
     /**
-     * Creates the diagnostics service for the local node.
+     * Sends a query to one node.
      *
-     * @param absenceReason returns the reason why the named node is not currently part of the
-     *     fabric, or empty if no reason is known
-     * @param problems returns a problem for each part of the desired state that the authority did
-     *     not accept
-     * @param reportedHealth returns the health of the nodes according to the audit log, by name
+     * @param node the node's fabric address
+     * @return the response; fails on timeout, or with an {@link IllegalStateException} if the query
+     *     could not be sent
      */
-    public DiagnosticsService(
-            StatusRegistry statusRegistry,
-            QueryTransport remoteNodes,
-            EchoSender echoSender,
-            PortTester portTester,
-            Function<String, Optional<String>> absenceReason,
-            Supplier<List<Problem>> problems,
-            Supplier<Map<String, NodeCheckResult>> reportedHealth) {
-        this.reportedHealth = reportedHealth;
-        this.problems = problems;
-        var nodeResolver = new NodeNameResolver(absenceReason);
-        this.statusRegistry = statusRegistry;
-        this.statistics = new NodeStatisticsExchange(statusRegistry);
-        this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
-        this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
-        this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
-        this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
-        this.connections =
-                new PodConnectionDiagnostics(statusRegistry, this.remoteNodes, nodeResolver, pairs);
-    }
+    CompletionStage<String> query(IpAddress node, String query, Duration timeout);
+  }
 
-    public NodeStatisticsExchange statistics() {
-        return statistics;
-    }
+  /**
+   * Sends ICMP echo requests from a pod's network, like {@link io.selvedge.driver.ip.PodPinger}.
+   */
+  @FunctionalInterface
+  public interface EchoSender {
+    List<Double> echo(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
+        throws IOException;
+  }
 
-    /** The transport for queries to other nodes, which answer them with {@link #answerRemote}. */
-    @FunctionalInterface
-    public interface QueryTransport {
-        /**
-         * Sends a query to one node.
-         *
-         * @param node the node's fabric address
-         * @return the response; fails on timeout, or with an {@link IllegalStateException} if the
-         *     query could not be sent
-         */
-        CompletionStage<String> query(IpAddress node, String query, Duration timeout);
+  /**
+   * Answers a request URI from the node's socket with JSON, or returns null if it is not a
+   * diagnostic request.
+   */
+  public @Nullable String answer(String uri) {
+    // Bundles contain logs and settings, so only the node's socket serves them, and not the
+    // API.
+    if (uri.startsWith("/v1/bundle?")
+        && PeerRequest.parse(uri) instanceof PeerRequest.Bundle bundle) {
+      try {
+        return Json.write(
+            ApiResponse.ok(
+                queryRouter.queryNode(
+                    state(),
+                    bundle.node(),
+                    bundle,
+                    SupportBundleTransfer.Part.class,
+                    () -> bundles.answer(bundle, statusRegistry.supportBundle()))));
+      } catch (QueryException problem) {
+        return Json.write(ApiResponse.problem(problem.status(), problem.getMessage()));
+      }
     }
-
-    /**
-     * Sends ICMP echo requests from a pod's network, like {@link io.selvedge.driver.ip.PodPinger}.
-     */
-    @FunctionalInterface
-    public interface EchoSender {
-        List<Double> echo(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
-                throws IOException;
+    DiagnosticsRequest request;
+    try {
+      request = DiagnosticsRequest.parse(RequestUri.parse(uri));
+    } catch (IllegalArgumentException invalid) {
+      return Json.write(ApiResponse.problem(400, invalid.getMessage()));
     }
+    return request == null ? null : Json.write(answer(request));
+  }
 
-    /**
-     * Answers a request URI from the node's socket with JSON, or returns null if it is not a
-     * diagnostic request.
-     */
-    public @Nullable String answer(String uri) {
-        // Bundles contain logs and settings, so only the node's socket serves them, and not the
-        // API.
-        if (uri.startsWith("/v1/bundle?")
-                && PeerRequest.parse(uri) instanceof PeerRequest.Bundle bundle) {
-            try {
-                return Json.write(
-                        ApiResponse.ok(
-                                queryRouter.queryNode(
-                                        state(),
-                                        bundle.node(),
-                                        bundle,
-                                        SupportBundleTransfer.Part.class,
-                                        () ->
-                                                bundles.answer(
-                                                        bundle, statusRegistry.supportBundle()))));
-            } catch (QueryException problem) {
-                return Json.write(ApiResponse.problem(problem.status(), problem.getMessage()));
-            }
-        }
-        DiagnosticsRequest request;
-        try {
-            request = DiagnosticsRequest.parse(RequestUri.parse(uri));
-        } catch (IllegalArgumentException invalid) {
-            return Json.write(ApiResponse.problem(400, invalid.getMessage()));
-        }
-        return request == null ? null : Json.write(answer(request));
+  /** Answers a request, and may block while other nodes are queried. */
+  public ApiResponse answer(DiagnosticsRequest request) {
+    try {
+      var state = state();
+      var pods = new PodDirectory(statusRegistry, state);
+      Object body =
+          switch (request) {
+            case Explain(var from, var to, var within) ->
+                connections.explain(state, from, to, new QueryDeadline(within));
+            case Checks each -> checks(state, each);
+            case Clusters() ->
+                new RemoteClustersReply(RemoteClusterReport.ofFabric(statusRegistry));
+            case Convergence() -> convergence(state);
+            case DiagnosticsRequest.Statistics() -> statistics.all(state.view());
+            case DiagnosticsRequest.RefreshStatistics(var node) -> statistics.refresh(node);
+            case DiagnosticsRequest.Pods() -> pods.list();
+            case DiagnosticsRequest.ServiceImports() ->
+                ServiceImportDiagnostics.list(statusRegistry.serviceState().inputs());
+            case Service(var name, var from) -> queryRouter.service(state, name, from);
+            case Resolve(var name, var type, var from) ->
+                queryRouter.resolve(state, new Lookup(name, type), from);
+            case Queries(var from) ->
+                new DnsDiagnostics(statusRegistry, state.view()).queries(from);
+            case Ping(var from, var to, var count) ->
+                pings.ping(state, pods.nodeOf(from), pods.addressOf(to), count);
+          };
+      return ApiResponse.ok(body);
+    } catch (QueryException problem) {
+      return ApiResponse.problem(problem.status(), problem.getMessage());
     }
+  }
 
-    /** Answers a request, and may block while other nodes are queried. */
-    public ApiResponse answer(DiagnosticsRequest request) {
-        try {
-            var state = state();
-            var pods = new PodDirectory(statusRegistry, state);
-            Object body =
-                    switch (request) {
-                        case Explain(var from, var to, var within) ->
-                                connections.explain(state, from, to, new QueryDeadline(within));
-                        case Checks each -> checks(state, each);
-                        case Clusters() ->
-                                new RemoteClustersReply(
-                                        RemoteClusterReport.ofFabric(statusRegistry));
-                        case Convergence() -> convergence(state);
-                        case DiagnosticsRequest.Statistics() -> statistics.all(state.view());
-                        case DiagnosticsRequest.RefreshStatistics(var node) ->
-                                statistics.refresh(node);
-                        case DiagnosticsRequest.Pods() -> pods.list();
-                        case DiagnosticsRequest.ServiceImports() ->
-                                ServiceImportDiagnostics.list(
-                                        statusRegistry.serviceState().inputs());
-                        case Service(var name, var from) -> queryRouter.service(state, name, from);
-                        case Resolve(var name, var type, var from) ->
-                                queryRouter.resolve(state, new Lookup(name, type), from);
-                        case Queries(var from) ->
-                                new DnsDiagnostics(statusRegistry, state.view()).queries(from);
-                        case Ping(var from, var to, var count) ->
-                                pings.ping(state, pods.nodeOf(from), pods.addressOf(to), count);
-                    };
-            return ApiResponse.ok(body);
-        } catch (QueryException problem) {
-            return ApiResponse.problem(problem.status(), problem.getMessage());
-        }
+  /**
+   * Answers a query that another node sent through {@link QueryTransport}. Returns an empty string
+   * if the sender is not allowed to send that query. May block while waiting for echo replies.
+   */
+  public String answerRemote(IpAddress sender, String query) {
+    var state = statusRegistry.viewAndPlan();
+    var senderNode = state == null ? null : state.view().nodeAt(sender);
+    if (state == null || senderNode == null) {
+      return "";
     }
-
-    /**
-     * Answers a query that another node sent through {@link QueryTransport}. Returns an empty
-     * string if the sender is not allowed to send that query. May block while waiting for echo
-     * replies.
-     */
-    public String answerRemote(IpAddress sender, String query) {
-        var state = statusRegistry.viewAndPlan();
-        var senderNode = state == null ? null : state.view().nodeAt(sender);
-        if (state == null || senderNode == null) {
-            return "";
-        }
-        // An edge may query only its own tunnel to this node, and the connections of its own pods.
-        // Its other queries are not even parsed.
-        boolean allowed =
-                isCloud(state, senderNode)
-                        || query.equals(new FlightRecord().line())
-                        || query.equals(new Path(senderNode.toString()).line())
-                        || (query.startsWith(PeerRequest.Policy.PREFIX)
-                                && PeerRequest.parse(query) instanceof PeerRequest.Policy policy
-                                && policy.concerns(grant(state, senderNode)));
-        var request = allowed ? PeerRequest.parse(query) : null;
-        if (request == null) {
-            return "";
-        }
-        try {
-            return answerRemote(state, senderNode, request);
-        } catch (QueryException failed) {
-            return Json.write(Map.of("error", String.valueOf(failed.getMessage())));
-        }
+    // An edge may query only its own tunnel to this node, and the connections of its own pods.
+    // Its other queries are not even parsed.
+    boolean allowed =
+        isCloud(state, senderNode)
+            || query.equals(new FlightRecord().line())
+            || query.equals(new Path(senderNode.toString()).line())
+            || (query.startsWith(PeerRequest.Policy.PREFIX)
+                && PeerRequest.parse(query) instanceof PeerRequest.Policy policy
+                && policy.concerns(grant(state, senderNode)));
+    var request = allowed ? PeerRequest.parse(query) : null;
+    if (request == null) {
+      return "";
     }
-
-    private String answerRemote(ViewAndPlan state, Subject senderNode, PeerRequest request) {
-        var self = state.self();
-        return switch (request) {
-            case Path(var to) ->
-                    to.equals(self.toString()) ? "" : Json.write(pairs.explainLocally(state, to));
-            case Check(var revision) ->
-                    Json.write(
-                            NodeCheckResult.local(
-                                    name(state, self), statusRegistry, state, revision));
-            case FlightRecord() ->
-                    FlightRecordWriter.answer(
-                            statusRegistry.flightRecorder().of(name(state, senderNode)));
-            case Endpoints endpoints -> Json.write(queryRouter.serviceLocally(state, endpoints));
-            case Lookup lookup -> Json.write(queryRouter.resolveLocally(state, lookup));
-            case PeerRequest.Bundle bundle ->
-                    Json.write(bundles.answer(bundle, statusRegistry.supportBundle()));
-            case Echo echo -> Json.write(pings.echo(state, echo));
-            case PeerRequest.Connect connect -> Json.write(pings.connect(state, connect));
-            case PeerRequest.Policy policy ->
-                    Json.write(
-                            new LocalPolicyExplainer(state, statusRegistry.policyState())
-                                    .explain(policy));
-        };
+    try {
+      return answerRemote(state, senderNode, request);
+    } catch (QueryException failed) {
+      return Json.write(Map.of("error", String.valueOf(failed.getMessage())));
     }
+  }
 
-    /**
-     * Fetches the events that a peer has recorded for its tunnel to this node (its flight record).
-     * The result fails if the peer is unreachable.
-     */
-    public CompletionStage<String> fetchFlightRecord(String peer) {
-        var state = statusRegistry.viewAndPlan();
-        var path = statusRegistry.paths().peers().get(peer);
-        var node = state == null ? null : ConnectivityExplainer.find(state.view(), peer);
-        return state == null || node == null || path == null || path.state() != PeerPath.State.UP
-                ? CompletableFuture.failedStage(
-                        new IllegalStateException("no path to " + peer + " is up"))
-                : remoteNodes
-                        .transport()
-                        .query(
-                                grant(state, node).fabricAddress(),
-                                new FlightRecord().line(),
-                                Duration.ofSeconds(4));
+  private String answerRemote(ViewAndPlan state, Subject senderNode, PeerRequest request) {
+    var self = state.self();
+    return switch (request) {
+      case Path(var to) ->
+          to.equals(self.toString()) ? "" : Json.write(pairs.explainLocally(state, to));
+      case Check(var revision) ->
+          Json.write(NodeCheckResult.local(name(state, self), statusRegistry, state, revision));
+      case FlightRecord() ->
+          FlightRecordWriter.answer(statusRegistry.flightRecorder().of(name(state, senderNode)));
+      case Endpoints endpoints -> Json.write(queryRouter.serviceLocally(state, endpoints));
+      case Lookup lookup -> Json.write(queryRouter.resolveLocally(state, lookup));
+      case PeerRequest.Bundle bundle ->
+          Json.write(bundles.answer(bundle, statusRegistry.supportBundle()));
+      case Echo echo -> Json.write(pings.echo(state, echo));
+      case PeerRequest.Connect connect -> Json.write(pings.connect(state, connect));
+      case PeerRequest.Policy policy ->
+          Json.write(new LocalPolicyExplainer(state, statusRegistry.policyState()).explain(policy));
+    };
+  }
+
+  /**
+   * Fetches the events that a peer has recorded for its tunnel to this node (its flight record).
+   * The result fails if the peer is unreachable.
+   */
+  public CompletionStage<String> fetchFlightRecord(String peer) {
+    var state = statusRegistry.viewAndPlan();
+    var path = statusRegistry.paths().peers().get(peer);
+    var node = state == null ? null : ConnectivityExplainer.find(state.view(), peer);
+    return state == null || node == null || path == null || path.state() != PeerPath.State.UP
+        ? CompletableFuture.failedStage(new IllegalStateException("no path to " + peer + " is up"))
+        : remoteNodes
+            .transport()
+            .query(
+                grant(state, node).fabricAddress(),
+                new FlightRecord().line(),
+                Duration.ofSeconds(4));
+  }
+
+  /** Checks the nodes. A large fabric queries only the edges that have reported a problem. */
+  private FabricHealth checks(ViewAndPlan state, Checks request) {
+    var deadline = new QueryDeadline(request.within());
+    var only = request.node();
+    var named =
+        Stream.of(Objects.toString(request.query(), "").split(",", -1))
+            .limit(MAX_QUERIED_EDGES)
+            .collect(Collectors.toSet());
+    var all = visibleNodes(state);
+    var selected = only == null ? List.<NodeGrant>of() : select(state, all, only);
+    var queried = new ArrayList<Subject>();
+    var results = new ArrayList<NodeCheckResult>();
+    boolean large = all.size() - state.view().cloudGrants().size() > MAX_QUERIED_EDGES;
+    var reported = large ? reportedHealth.get() : Map.<String, NodeCheckResult>of();
+    for (var node : all) {
+      var grant = grant(state, node);
+      var known = reported.get(grant.name());
+      if (!large
+          || !grant.isEdge()
+          || selected.contains(grant)
+          || named.contains(grant.name())
+          || (known != null && known.isCulprit() && queried.size() < MAX_QUERIED_EDGES)) {
+        queried.add(node);
+      } else {
+        results.add(
+            known != null
+                ? known
+                : NodeCheckResult.withoutResponse(grant.name(), "has not reported its health"));
+      }
     }
+    results.addAll(
+        remoteNodes.queryAll(
+            state,
+            queried,
+            deadline,
+            node -> check(state, node, NodeConfigDigest.of(state.view(), node))));
+    deadline
+        .pending()
+        .forEach(name -> results.add(NodeCheckResult.withoutResponse(name, "did not respond")));
+    var health = FabricHealth.of(statusRegistry, state.view(), results, problems.get());
+    return selected.isEmpty()
+        ? health
+        : health.only(
+            selected.stream().map(NodeGrant::name).collect(Collectors.toSet()),
+            selected.getFirst().site());
+  }
 
-    /** Checks the nodes. A large fabric queries only the edges that have reported a problem. */
-    private FabricHealth checks(ViewAndPlan state, Checks request) {
-        var deadline = new QueryDeadline(request.within());
-        var only = request.node();
-        var named =
-                Stream.of(Objects.toString(request.query(), "").split(",", -1))
-                        .limit(MAX_QUERIED_EDGES)
-                        .collect(Collectors.toSet());
-        var all = visibleNodes(state);
-        var selected = only == null ? List.<NodeGrant>of() : select(state, all, only);
-        var queried = new ArrayList<Subject>();
-        var results = new ArrayList<NodeCheckResult>();
-        boolean large = all.size() - state.view().cloudGrants().size() > MAX_QUERIED_EDGES;
-        var reported = large ? reportedHealth.get() : Map.<String, NodeCheckResult>of();
-        for (var node : all) {
-            var grant = grant(state, node);
-            var known = reported.get(grant.name());
-            if (!large
-                    || !grant.isEdge()
-                    || selected.contains(grant)
-                    || named.contains(grant.name())
-                    || (known != null && known.isCulprit() && queried.size() < MAX_QUERIED_EDGES)) {
-                queried.add(node);
-            } else {
-                results.add(
-                        known != null
-                                ? known
-                                : NodeCheckResult.withoutResponse(
-                                        grant.name(), "has not reported its health"));
-            }
-        }
-        results.addAll(
-                remoteNodes.queryAll(
-                        state,
-                        queried,
-                        deadline,
-                        node -> check(state, node, NodeConfigDigest.of(state.view(), node))));
-        deadline.pending()
-                .forEach(name ->
-                        results.add(NodeCheckResult.withoutResponse(name, "did not respond")));
-        var health = FabricHealth.of(statusRegistry, state.view(), results, problems.get());
-        return selected.isEmpty()
-                ? health
-                : health.only(
-                        selected.stream().map(NodeGrant::name).collect(Collectors.toSet()),
-                        selected.getFirst().site());
+  /** Returns the node with the given name, or else the nodes of the site with that name. */
+  private List<NodeGrant> select(ViewAndPlan state, Collection<Subject> visible, String name) {
+    var site =
+        visible.stream()
+            .map(node -> grant(state, node))
+            .filter(node -> node.site().equals(name))
+            .toList();
+    if (!site.isEmpty() && ConnectivityExplainer.find(state.view(), name) == null) {
+      return site;
     }
-
-    /** Returns the node with the given name, or else the nodes of the site with that name. */
-    private List<NodeGrant> select(ViewAndPlan state, Collection<Subject> visible, String name) {
-        var site =
-                visible.stream()
-                        .map(node -> grant(state, node))
-                        .filter(node -> node.site().equals(name))
-                        .toList();
-        if (!site.isEmpty() && ConnectivityExplainer.find(state.view(), name) == null) {
-            return site;
-        }
-        var node = queryRouter.nodeResolver().node(state, name);
-        if (!visible.contains(node)) {
-            throw new QueryException(
-                    403, "an edge can check only itself: run the command on a cloud node");
-        }
-        return List.of(grant(state, node));
+    var node = queryRouter.nodeResolver().node(state, name);
+    if (!visible.contains(node)) {
+      throw new QueryException(
+          403, "an edge can check only itself: run the command on a cloud node");
     }
+    return List.of(grant(state, node));
+  }
 
-    /** Lists the nodes that have not applied all records that they should receive. */
-    private ConvergenceReply convergence(ViewAndPlan state) {
-        var results =
-                remoteNodes.queryAll(
-                        state,
-                        visibleNodes(state),
-                        new QueryDeadline(null),
-                        node ->
-                                check(
-                                        state,
-                                        node,
-                                        NodeConfigDigest.expectedOn(state.view(), node)));
-        var outdated = new TreeMap<String, String>();
-        for (var result : results) {
-            if (!result.current()) {
-                outdated.put(
-                        result.node(),
-                        result.responded()
-                                ? "the node has not received or applied the latest records"
-                                : result.queryFailure());
-            }
-        }
-        return new ConvergenceReply(results.size(), outdated);
+  /** Lists the nodes that have not applied all records that they should receive. */
+  private ConvergenceReply convergence(ViewAndPlan state) {
+    var results =
+        remoteNodes.queryAll(
+            state,
+            visibleNodes(state),
+            new QueryDeadline(null),
+            node -> check(state, node, NodeConfigDigest.expectedOn(state.view(), node)));
+    var outdated = new TreeMap<String, String>();
+    for (var result : results) {
+      if (!result.current()) {
+        outdated.put(
+            result.node(),
+            result.responded()
+                ? "the node has not received or applied the latest records"
+                : result.queryFailure());
+      }
     }
+    return new ConvergenceReply(results.size(), outdated);
+  }
 
-    /** Returns all nodes on a cloud node, and otherwise only the local node. */
-    private static Collection<Subject> visibleNodes(ViewAndPlan state) {
-        var self = state.self();
-        return isCloud(state, self) ? state.view().grants().keySet() : List.of(self);
+  /** Returns all nodes on a cloud node, and otherwise only the local node. */
+  private static Collection<Subject> visibleNodes(ViewAndPlan state) {
+    var self = state.self();
+    return isCloud(state, self) ? state.view().grants().keySet() : List.of(self);
+  }
+
+  private CompletionStage<NodeCheckResult> check(ViewAndPlan state, Subject node, String revision) {
+    var name = name(state, node);
+
+    return node.equals(state.self())
+        ? CompletableFuture.completedStage(
+            NodeCheckResult.local(name, statusRegistry, state, revision))
+        : remoteNodes.query(
+            state,
+            node,
+            new Check(revision),
+            NodeCheckResult.class,
+            reply -> reply.sentBy(name),
+            why -> NodeCheckResult.withoutResponse(name, why));
+  }
+
+  private ViewAndPlan state() {
+    var state = statusRegistry.viewAndPlan();
+    if (state == null || state.ownGrant() == null) {
+      var grantFault = statusRegistry.problems().faults().get(StatusRegistry.GRANT_FAULT);
+      throw new QueryException(
+          503,
+          grantFault == null
+              ? "this node has not received the fabric's configuration yet: try" + " again shortly"
+              : grantFault);
     }
+    return state;
+  }
 
-    private CompletionStage<NodeCheckResult> check(
-            ViewAndPlan state, Subject node, String revision) {
-        var name = name(state, node);
+  static boolean isCloud(ViewAndPlan state, Subject node) {
+    var grant = state.view().nodeGrant(node);
+    return grant != null && grant.roles().contains(Role.CLOUD);
+  }
 
-        return node.equals(state.self())
-                ? CompletableFuture.completedStage(
-                        NodeCheckResult.local(name, statusRegistry, state, revision))
-                : remoteNodes.query(
-                        state,
-                        node,
-                        new Check(revision),
-                        NodeCheckResult.class,
-                        reply -> reply.sentBy(name),
-                        why -> NodeCheckResult.withoutResponse(name, why));
-    }
+  static String name(ViewAndPlan state, Subject node) {
+    return grant(state, node).name();
+  }
 
-    private ViewAndPlan state() {
-        var state = statusRegistry.viewAndPlan();
-        if (state == null || state.ownGrant() == null) {
-            var grantFault = statusRegistry.problems().faults().get(StatusRegistry.GRANT_FAULT);
-            throw new QueryException(
-                    503,
-                    grantFault == null
-                            ? "this node has not received the fabric's configuration yet: try"
-                                    + " again shortly"
-                            : grantFault);
-        }
-        return state;
-    }
-
-    static boolean isCloud(ViewAndPlan state, Subject node) {
-        var grant = state.view().nodeGrant(node);
-        return grant != null && grant.roles().contains(Role.CLOUD);
-    }
-
-    static String name(ViewAndPlan state, Subject node) {
-        return grant(state, node).name();
-    }
-
-    static NodeGrant grant(ViewAndPlan state, Subject node) {
-        return Objects.requireNonNull(state.view().nodeGrant(node));
-    }
+  static NodeGrant grant(ViewAndPlan state, Subject node) {
+    return Objects.requireNonNull(state.view().nodeGrant(node));
+  }
 }

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  * @param podError the reason why the node's pods do not reach the DNS server, or null if they do
  */
 public record DnsResolveReply(
-        String from,
-        String name,
-        String type,
-        String rcode,
-        DnsResponseSource origin,
-        String rule,
-        List<Answer> records,
-        List<ServiceEndpointDecision> endpoints,
-        int more,
-        List<String> notes,
-        @Nullable String podError) {
-    /** A resource record of the answer section. */
-    public record Answer(String name, String type, String value, long ttl) {}
+    String from,
+    String name,
+    String type,
+    String rcode,
+    DnsResponseSource origin,
+    String rule,
+    List<Answer> records,
+    List<ServiceEndpointDecision> endpoints,
+    int more,
+    List<String> notes,
+    @Nullable String podError) {
+  /** A resource record of the answer section. */
+  public record Answer(String name, String type, String value, long ttl) {}
 }

@@ -22,68 +22,67 @@ import org.jspecify.annotations.Nullable;
  *     on a node that does not read the manifests
  */
 public record ExplainReply(
-        String from,
-        String to,
-        List<String> subjects,
-        @Nullable FailedCheck broken,
-        List<PathExplanation> paths,
-        List<String> pending,
-        @Nullable PolicyDecision policy,
-        @Nullable Backends service,
-        List<String> selections) {
+    String from,
+    String to,
+    List<String> subjects,
+    @Nullable FailedCheck broken,
+    List<PathExplanation> paths,
+    List<String> pending,
+    @Nullable PolicyDecision policy,
+    @Nullable Backends service,
+    List<String> selections) {
 
-    /** A failed check, with the direction in which it has failed. */
-    public record FailedCheck(
-            String from,
-            String to,
-            Requirement link,
-            CheckOutcome state,
-            String message,
-            List<String> records,
-            String fix) {}
+  /** A failed check, with the direction in which it has failed. */
+  public record FailedCheck(
+      String from,
+      String to,
+      Requirement link,
+      CheckOutcome state,
+      String message,
+      List<String> records,
+      String fix) {}
 
-    /**
-     * The decision of the network policies about one connection.
-     *
-     * @param port empty for all ports
-     */
-    public record PolicyDecision(
-            String client,
-            String server,
-            String port,
-            PolicyCheckResult.Outcome verdict,
-            List<ConnectionEndDecision> checks) {}
+  /**
+   * The decision of the network policies about one connection.
+   *
+   * @param port empty for all ports
+   */
+  public record PolicyDecision(
+      String client,
+      String server,
+      String port,
+      PolicyCheckResult.Outcome verdict,
+      List<ConnectionEndDecision> checks) {}
 
-    /**
-     * The decision at one end of a connection, by the node that enforces it.
-     *
-     * @param tier empty if no policy decides
-     * @param policies the deciding policy, or the policies that isolate the pod
-     * @param rule the index of the deciding rule
-     * @param ageSeconds the time since the policies were published, or null if none were evaluated
-     */
-    public record ConnectionEndDecision(
-            Direction direction,
-            String node,
-            PolicyCheckResult.Outcome state,
-            String message,
-            String fix,
-            String tier,
-            List<String> policies,
-            @Nullable Long rule,
-            @Nullable Long ageSeconds) {}
+  /**
+   * The decision at one end of a connection, by the node that enforces it.
+   *
+   * @param tier empty if no policy decides
+   * @param policies the deciding policy, or the policies that isolate the pod
+   * @param rule the index of the deciding rule
+   * @param ageSeconds the time since the policies were published, or null if none were evaluated
+   */
+  public record ConnectionEndDecision(
+      Direction direction,
+      String node,
+      PolicyCheckResult.Outcome state,
+      String message,
+      String fix,
+      String tier,
+      List<String> policies,
+      @Nullable Long rule,
+      @Nullable Long ageSeconds) {}
 
-    /**
-     * The backends of a Service.
-     *
-     * @param backends the number of usable backends
-     * @param policies the decisions for a few backends, starting with any that policies probably
-     *     deny
-     */
-    public record Backends(String name, String port, int backends, List<PolicyDecision> policies) {}
+  /**
+   * The backends of a Service.
+   *
+   * @param backends the number of usable backends
+   * @param policies the decisions for a few backends, starting with any that policies probably deny
+   */
+  public record Backends(String name, String port, int backends, List<PolicyDecision> policies) {}
 
-    /** Returns whether all nodes have responded and all tests have finished. */
-    public boolean isComplete() {
-        return pending.isEmpty() && paths.stream().allMatch(path -> path.problem() == null);
-    }
+  /** Returns whether all nodes have responded and all tests have finished. */
+  public boolean isComplete() {
+    return pending.isEmpty() && paths.stream().allMatch(path -> path.problem() == null);
+  }
 }

@@ -15,42 +15,42 @@ import org.jspecify.annotations.Nullable;
  * @param measuredAt the time at which the measurements arrived, or null if the node has sent none
  */
 public record NodeStatistics(
-        @Nullable IpAddress publicAddress,
-        @Nullable NatBehavior nat,
-        @Nullable Instant measuredAt,
-        Measurements measured) {
-    /** The treatment of a node's tunnels by the NAT in front of it, from best to worst. */
-    public enum NatBehavior {
-        NONE,
-        /** The node is behind a NAT, and has not needed a direct tunnel through it. */
-        UNTESTED,
-        PORT_PRESERVING,
-        /** The NAT changes the source port, and may or may not be symmetric. */
-        PORT_CHANGING,
-        SYMMETRIC
-    }
+    @Nullable IpAddress publicAddress,
+    @Nullable NatBehavior nat,
+    @Nullable Instant measuredAt,
+    Measurements measured) {
+  /** The treatment of a node's tunnels by the NAT in front of it, from best to worst. */
+  public enum NatBehavior {
+    NONE,
+    /** The node is behind a NAT, and has not needed a direct tunnel through it. */
+    UNTESTED,
+    PORT_PRESERVING,
+    /** The NAT changes the source port, and may or may not be symmetric. */
+    PORT_CHANGING,
+    SYMMETRIC
+  }
 
-    /**
-     * The values that a node sends about itself.
-     *
-     * @param roundTripMillis the round-trip time of the fastest working tunnel to a connector
-     * @param bytes the traffic through the node's tunnels in the last 24 hours
-     * @param policyDrops the packets that network policies have denied in the last 10 minutes
-     * @param uplinks the configured uplinks, with the usage of those that are metered
-     * @param problems the first of the node's own problems, which the audit log stores only in part
-     */
-    public record Measurements(
-            @Nullable String version,
-            @Nullable Long roundTripMillis,
-            @Nullable Long lossPercent,
-            @Nullable Long bytes,
-            @Nullable Long policyDrops,
-            List<NodeStatus.Uplink> uplinks,
-            List<Problem> problems) {
-        public static final Measurements NONE =
-                new Measurements(null, null, null, null, null, List.of(), List.of());
-    }
+  /**
+   * The values that a node sends about itself.
+   *
+   * @param roundTripMillis the round-trip time of the fastest working tunnel to a connector
+   * @param bytes the traffic through the node's tunnels in the last 24 hours
+   * @param policyDrops the packets that network policies have denied in the last 10 minutes
+   * @param uplinks the configured uplinks, with the usage of those that are metered
+   * @param problems the first of the node's own problems, which the audit log stores only in part
+   */
+  public record Measurements(
+      @Nullable String version,
+      @Nullable Long roundTripMillis,
+      @Nullable Long lossPercent,
+      @Nullable Long bytes,
+      @Nullable Long policyDrops,
+      List<NodeStatus.Uplink> uplinks,
+      List<Problem> problems) {
+    public static final Measurements NONE =
+        new Measurements(null, null, null, null, null, List.of(), List.of());
+  }
 
-    /** The statistics of all nodes, by name. */
-    public record ByNode(Map<String, NodeStatistics> nodes) {}
+  /** The statistics of all nodes, by name. */
+  public record ByNode(Map<String, NodeStatistics> nodes) {}
 }

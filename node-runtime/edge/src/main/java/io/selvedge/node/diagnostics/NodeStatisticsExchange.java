@@ -40,196 +40,185 @@ import org.slf4j.LoggerFactory;
  * the values are only displayed.
  */
 public final class NodeStatisticsExchange {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeStatisticsExchange.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStatisticsExchange.class);
 
-    /** The request. No signed envelope starts with this character, or with the reply's brace. */
-    private static final Bytes REQUEST = Bytes.of(new byte[] {'?'});
+  /** The request. No signed envelope starts with this character, or with the reply's brace. */
+  private static final Bytes REQUEST = Bytes.of(new byte[] {'?'});
 
-    private static final Duration INTERVAL = Duration.ofMinutes(1);
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-    /** The pause between two requests, so that the replies do not displace reports. */
-    private static final Duration REQUEST_PAUSE = Duration.ofMillis(5);
+  /** The pause between two requests, so that the replies do not displace reports. */
+  private static final Duration REQUEST_PAUSE = Duration.ofMillis(5);
 
-    private static final Duration MIN_REFRESH_AGE = Duration.ofSeconds(5);
-    private static final int MAX_PROBLEMS = 3;
+  private static final Duration MIN_REFRESH_AGE = Duration.ofSeconds(5);
+  private static final int MAX_PROBLEMS = 3;
 
-    private final StatusRegistry status;
-    private final RecentSum bytes = new RecentSum(Duration.ofDays(1));
-    private final RecentSum drops = new RecentSum(Duration.ofMinutes(10));
-    private final Map<IpAddress, Received> received = new ConcurrentHashMap<>();
+  private final StatusRegistry status;
+  private final RecentSum bytes = new RecentSum(Duration.ofDays(1));
+  private final RecentSum drops = new RecentSum(Duration.ofMinutes(10));
+  private final Map<IpAddress, Received> received = new ConcurrentHashMap<>();
 
-    /** The time of the last request to each node. Replies from other addresses are ignored. */
-    private final Map<IpAddress, Long> requested = new ConcurrentHashMap<>();
+  /** The time of the last request to each node. Replies from other addresses are ignored. */
+  private final Map<IpAddress, Long> requested = new ConcurrentHashMap<>();
 
-    private volatile BiConsumer<IpAddress, Bytes> sender = (_, _) -> {};
-    private long nextRound = Long.MIN_VALUE;
+  private volatile BiConsumer<IpAddress, Bytes> sender = (_, _) -> {};
+  private long nextRound = Long.MIN_VALUE;
 
-    private record Received(@Nullable Instant time, Measurements values) {}
+  private record Received(@Nullable Instant time, Measurements values) {}
 
-    NodeStatisticsExchange(StatusRegistry status) {
-        this.status = status;
+  NodeStatisticsExchange(StatusRegistry status) {
+    this.status = status;
+  }
+
+  /** Sets the function that sends a datagram to a fabric address. */
+  public void sendWith(BiConsumer<IpAddress, Bytes> transport) {
+    sender = transport;
+  }
+
+  /** Reads the counters once a minute, until the thread is interrupted. */
+  public void sample() {
+    while (!Thread.currentThread().isInterrupted()) {
+      var _ = measure();
+      LockSupport.parkNanos(INTERVAL.toNanos());
     }
+  }
 
-    /** Sets the function that sends a datagram to a fabric address. */
-    public void sendWith(BiConsumer<IpAddress, Bytes> transport) {
-        sender = transport;
+  /** Handles a datagram without blocking, or returns false if it belongs to the reports. */
+  public boolean accept(IpAddress from, Bytes datagram) {
+    if (datagram.equals(REQUEST)) {
+      var state = status.viewAndPlan();
+      var node = state == null ? null : state.view().nodeAt(from);
+      if (state != null && node != null && DiagnosticsService.isCloud(state, node)) {
+        Thread.startVirtualThread(
+            () -> sender.accept(from, Bytes.of(Json.write(measure()).getBytes(UTF_8))));
+      }
+      return true;
     }
+    var text = datagram.toArray();
+    if (text.length == 0 || text[0] != '{') {
+      return false;
+    }
+    try {
+      if (requested.containsKey(from)) {
+        received.put(
+            from,
+            new Received(
+                Instant.now(),
+                Json.fromTree(Json.parseUntrusted(new String(text, UTF_8)), Measurements.class)));
+      }
+    } catch (RuntimeException malformed) {
+      LOG.debug("rejected the statistics of {}", from, malformed);
+    }
+    return true;
+  }
 
-    /** Reads the counters once a minute, until the thread is interrupted. */
-    public void sample() {
-        while (!Thread.currentThread().isInterrupted()) {
-            var _ = measure();
-            LockSupport.parkNanos(INTERVAL.toNanos());
-        }
+  /** Returns the known statistics, and requests new ones from all nodes if a round is due. */
+  NodeStatistics.ByNode all(View view) {
+    if (isRoundDue(view.grants().size())) {
+      requested.keySet().removeIf(address -> view.nodeAt(address) == null);
+      received.keySet().retainAll(requested.keySet());
+      Thread.startVirtualThread(() ->
+          view.grants()
+              .values()
+              .forEach(grant -> {
+                refresh(grant.payload().fabricAddress());
+                LockSupport.parkNanos(REQUEST_PAUSE.toNanos());
+              }));
     }
+    var nodes = new HashMap<String, NodeStatistics>();
+    view.grants()
+        .forEach((node, grant) -> {
+          var last =
+              received.getOrDefault(
+                  grant.payload().fabricAddress(), new Received(null, Measurements.NONE));
+          var seen = view.observation(node);
+          var address =
+              seen == null
+                  ? grant.payload().publicAddresses().stream().findFirst().orElse(null)
+                  : seen.payload().address();
+          nodes.put(
+              grant.payload().name(),
+              new NodeStatistics(address, nat(view, node), last.time(), last.values()));
+        });
+    return new NodeStatistics.ByNode(nodes);
+  }
 
-    /** Handles a datagram without blocking, or returns false if it belongs to the reports. */
-    public boolean accept(IpAddress from, Bytes datagram) {
-        if (datagram.equals(REQUEST)) {
-            var state = status.viewAndPlan();
-            var node = state == null ? null : state.view().nodeAt(from);
-            if (state != null && node != null && DiagnosticsService.isCloud(state, node)) {
-                Thread.startVirtualThread(
-                        () -> sender.accept(from, Bytes.of(Json.write(measure()).getBytes(UTF_8))));
-            }
-            return true;
-        }
-        var text = datagram.toArray();
-        if (text.length == 0 || text[0] != '{') {
-            return false;
-        }
-        try {
-            if (requested.containsKey(from)) {
-                received.put(
-                        from,
-                        new Received(
-                                Instant.now(),
-                                Json.fromTree(
-                                        Json.parseUntrusted(new String(text, UTF_8)),
-                                        Measurements.class)));
-            }
-        } catch (RuntimeException malformed) {
-            LOG.debug("rejected the statistics of {}", from, malformed);
-        }
-        return true;
+  private synchronized boolean isRoundDue(int nodes) {
+    long now = MonotonicClock.nowMillis();
+    if (now < nextRound) {
+      return false;
     }
+    nextRound = now + INTERVAL.toMillis() + nodes * REQUEST_PAUSE.toMillis();
+    return true;
+  }
 
-    /** Returns the known statistics, and requests new ones from all nodes if a round is due. */
-    NodeStatistics.ByNode all(View view) {
-        if (isRoundDue(view.grants().size())) {
-            requested.keySet().removeIf(address -> view.nodeAt(address) == null);
-            received.keySet().retainAll(requested.keySet());
-            Thread.startVirtualThread(() ->
-                    view.grants()
-                            .values()
-                            .forEach(grant -> {
-                                refresh(grant.payload().fabricAddress());
-                                LockSupport.parkNanos(REQUEST_PAUSE.toNanos());
-                            }));
-        }
-        var nodes = new HashMap<String, NodeStatistics>();
-        view.grants()
-                .forEach((node, grant) -> {
-                    var last =
-                            received.getOrDefault(
-                                    grant.payload().fabricAddress(),
-                                    new Received(null, Measurements.NONE));
-                    var seen = view.observation(node);
-                    var address =
-                            seen == null
-                                    ? grant.payload().publicAddresses().stream()
-                                            .findFirst()
-                                            .orElse(null)
-                                    : seen.payload().address();
-                    nodes.put(
-                            grant.payload().name(),
-                            new NodeStatistics(
-                                    address, nat(view, node), last.time(), last.values()));
-                });
-        return new NodeStatistics.ByNode(nodes);
+  /** Requests the measurements of one node, and returns false if it has only just done so. */
+  boolean refresh(IpAddress node) {
+    long now = MonotonicClock.nowMillis();
+    var last = requested.get(node);
+    if (last != null && now - last < MIN_REFRESH_AGE.toMillis()) {
+      return false;
     }
+    requested.put(node, now);
+    sender.accept(node, REQUEST);
+    return true;
+  }
 
-    private synchronized boolean isRoundDue(int nodes) {
-        long now = MonotonicClock.nowMillis();
-        if (now < nextRound) {
-            return false;
-        }
-        nextRound = now + INTERVAL.toMillis() + nodes * REQUEST_PAUSE.toMillis();
-        return true;
+  private static @Nullable NatBehavior nat(View view, Subject node) {
+    var seen = view.observation(node);
+    var mapping = view.mapping(node);
+    if (seen == null) {
+      return null;
     }
+    if (!seen.payload().behindNat()) {
+      return NatBehavior.NONE;
+    }
+    if (mapping == null) {
+      return NatBehavior.UNTESTED;
+    }
+    if (mapping.payload().varies()) {
+      return NatBehavior.SYMMETRIC;
+    }
+    return mapping.payload().port() == IpsecResource.Connection.NAT_PORT
+        ? NatBehavior.PORT_PRESERVING
+        : NatBehavior.PORT_CHANGING;
+  }
 
-    /** Requests the measurements of one node, and returns false if it has only just done so. */
-    boolean refresh(IpAddress node) {
-        long now = MonotonicClock.nowMillis();
-        var last = requested.get(node);
-        if (last != null && now - last < MIN_REFRESH_AGE.toMillis()) {
-            return false;
+  private Measurements measure() {
+    long now = MonotonicClock.nowMillis();
+    var denied = status.policyDrops();
+    var link = status.link();
+    synchronized (bytes) {
+      try {
+        bytes.add(tunnelBytes(Files.readString(Path.of("/proc/net/dev"))), now);
+        if (!denied.isEmpty()) {
+          drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
         }
-        requested.put(node, now);
-        sender.accept(node, REQUEST);
-        return true;
+        return new Measurements(
+            BuildVersion.read(),
+            link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
+            link.isMeasured() ? Math.round(100 * link.loss()) : null,
+            bytes.sum(),
+            denied.isEmpty() ? null : drops.sum(),
+            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
+            LocalNodeHealth.of(status).problems().stream().limit(MAX_PROBLEMS).toList());
+      } catch (IOException unreadable) {
+        LOG.debug("failed to measure this node", unreadable);
+        return Measurements.NONE;
+      }
     }
+  }
 
-    private static @Nullable NatBehavior nat(View view, Subject node) {
-        var seen = view.observation(node);
-        var mapping = view.mapping(node);
-        if (seen == null) {
-            return null;
-        }
-        if (!seen.payload().behindNat()) {
-            return NatBehavior.NONE;
-        }
-        if (mapping == null) {
-            return NatBehavior.UNTESTED;
-        }
-        if (mapping.payload().varies()) {
-            return NatBehavior.SYMMETRIC;
-        }
-        return mapping.payload().port() == IpsecResource.Connection.NAT_PORT
-                ? NatBehavior.PORT_PRESERVING
-                : NatBehavior.PORT_CHANGING;
-    }
-
-    private Measurements measure() {
-        long now = MonotonicClock.nowMillis();
-        var denied = status.policyDrops();
-        var link = status.link();
-        synchronized (bytes) {
-            try {
-                bytes.add(tunnelBytes(Files.readString(Path.of("/proc/net/dev"))), now);
-                if (!denied.isEmpty()) {
-                    drops.add(
-                            denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L),
-                            now);
-                }
-                return new Measurements(
-                        BuildVersion.read(),
-                        link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
-                        link.isMeasured() ? Math.round(100 * link.loss()) : null,
-                        bytes.sum(),
-                        denied.isEmpty() ? null : drops.sum(),
-                        status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
-                        LocalNodeHealth.of(status).problems().stream()
-                                .limit(MAX_PROBLEMS)
-                                .toList());
-            } catch (IOException unreadable) {
-                LOG.debug("failed to measure this node", unreadable);
-                return Measurements.NONE;
-            }
-        }
-    }
-
-    /**
-     * Returns the received and sent bytes of the tunnel devices, from the text of /proc/net/dev.
-     */
-    static long tunnelBytes(String devices) {
-        return devices.lines()
-                .map(line -> line.strip().split("[: ]+", -1))
-                // Only a connector with workers has ipsec8. On an edge, the packets of ipsec2 pass
-                // another device too.
-                .filter(fields ->
-                        fields[0].matches(devices.contains("ipsec8:") ? "ipsec\\d+" : "ipsec[01]"))
-                .mapToLong(fields -> Long.parseLong(fields[1]) + Long.parseLong(fields[9]))
-                .sum();
-    }
+  /** Returns the received and sent bytes of the tunnel devices, from the text of /proc/net/dev. */
+  static long tunnelBytes(String devices) {
+    return devices
+        .lines()
+        .map(line -> line.strip().split("[: ]+", -1))
+        // Only a connector with workers has ipsec8. On an edge, the packets of ipsec2 pass
+        // another device too.
+        .filter(
+            fields -> fields[0].matches(devices.contains("ipsec8:") ? "ipsec\\d+" : "ipsec[01]"))
+        .mapToLong(fields -> Long.parseLong(fields[1]) + Long.parseLong(fields[9]))
+        .sum();
+  }
 }

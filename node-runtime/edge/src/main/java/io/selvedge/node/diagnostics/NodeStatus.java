@@ -43,94 +43,94 @@ import org.jspecify.annotations.Nullable;
  * @param health the health of pod traffic, measured with probes that take the same path
  */
 public record NodeStatus(
-        String node,
-        List<Role> roles,
-        @Nullable String site,
-        @Nullable IpAddress fabricAddress,
-        Map<String, Double> uptimeSeconds,
-        List<AkkaClusterMember> members,
-        Map<String, String> digests,
-        List<Tunnel> tunnels,
-        @Nullable Connectors connectors,
-        List<RemoteClusterReport> clusters,
-        EspBackend esp,
-        @Nullable String espFallback,
-        List<Uplink> uplinks,
-        Map<String, Long> podAddresses,
-        PolicySummary networkPolicy,
-        PolicyLatencyTracker.Samples policyChanges,
-        Map<String, DriverOperationCounter.Entry> operations,
-        Map<String, Long> rejections,
-        @Nullable Map<String, Long> drops,
-        @Nullable PendingReports outbox,
-        Map<String, String> faults,
-        boolean inSync,
-        PathHealth health) {
+    String node,
+    List<Role> roles,
+    @Nullable String site,
+    @Nullable IpAddress fabricAddress,
+    Map<String, Double> uptimeSeconds,
+    List<AkkaClusterMember> members,
+    Map<String, String> digests,
+    List<Tunnel> tunnels,
+    @Nullable Connectors connectors,
+    List<RemoteClusterReport> clusters,
+    EspBackend esp,
+    @Nullable String espFallback,
+    List<Uplink> uplinks,
+    Map<String, Long> podAddresses,
+    PolicySummary networkPolicy,
+    PolicyLatencyTracker.Samples policyChanges,
+    Map<String, DriverOperationCounter.Entry> operations,
+    Map<String, Long> rejections,
+    @Nullable Map<String, Long> drops,
+    @Nullable PendingReports outbox,
+    Map<String, String> faults,
+    boolean inSync,
+    PathHealth health) {
 
-    /**
-     * The path to one peer.
-     *
-     * @param relay the relaying node, if the path is relay
-     * @param standby for a connector, whether another connector currently forwards this node's
-     *     traffic
-     * @param transport udp or tcp
-     * @param postQuantum whether the tunnel to the peer itself has a post-quantum key exchange
-     * @param lossPercent the share of the recent probes without a reply, not counting outages
-     * @param fault the first problem that blocks packets
-     */
-    public record Tunnel(
-            String peer,
-            PeerPath.State state,
-            PeerPath.PathType path,
-            @Nullable String relay,
-            boolean standby,
-            String transport,
-            boolean postQuantum,
-            PathHealth health,
-            @Nullable Double lastProbeSuccessSecondsAgo,
-            @Nullable Double roundTripMillis,
-            @Nullable Long lossPercent,
-            @Nullable TunnelFault fault,
-            List<Long> ikeIds,
-            List<Long> childIds,
-            Instant since) {}
+  /**
+   * The path to one peer.
+   *
+   * @param relay the relaying node, if the path is relay
+   * @param standby for a connector, whether another connector currently forwards this node's
+   *     traffic
+   * @param transport udp or tcp
+   * @param postQuantum whether the tunnel to the peer itself has a post-quantum key exchange
+   * @param lossPercent the share of the recent probes without a reply, not counting outages
+   * @param fault the first problem that blocks packets
+   */
+  public record Tunnel(
+      String peer,
+      PeerPath.State state,
+      PeerPath.PathType path,
+      @Nullable String relay,
+      boolean standby,
+      String transport,
+      boolean postQuantum,
+      PathHealth health,
+      @Nullable Double lastProbeSuccessSecondsAgo,
+      @Nullable Double roundTripMillis,
+      @Nullable Long lossPercent,
+      @Nullable TunnelFault fault,
+      List<Long> ikeIds,
+      List<Long> childIds,
+      Instant since) {}
 
-    /** The step of a path at which packets are lost, and the message with its fix. */
-    public record TunnelFault(PeerHealth.FailureStage step, String message) {}
+  /** The step of a path at which packets are lost, and the message with its fix. */
+  public record TunnelFault(PeerHealth.FailureStage step, String message) {}
 
-    /**
-     * All connectors in order of preference, and the active ones, starting with the one that
-     * forwards traffic.
-     */
-    public record Connectors(List<String> preferred, List<String> active) {}
+  /**
+   * All connectors in order of preference, and the active ones, starting with the one that forwards
+   * traffic.
+   */
+  public record Connectors(List<String> preferred, List<String> active) {}
 
-    /**
-     * A configured uplink.
-     *
-     * @param budgetBytes the monthly data budget; null if the uplink is not metered
-     * @param renews the day on which the budget resets, in UTC
-     */
-    public record Uplink(
-            String device,
-            UplinkInterfaceState.Status state,
-            @Nullable IpAddress address,
-            @Nullable Long budgetBytes,
-            @Nullable Long usedBytes,
-            @Nullable String renews) {}
+  /**
+   * A configured uplink.
+   *
+   * @param budgetBytes the monthly data budget; null if the uplink is not metered
+   * @param renews the day on which the budget resets, in UTC
+   */
+  public record Uplink(
+      String device,
+      UplinkInterfaceState.Status state,
+      @Nullable IpAddress address,
+      @Nullable Long budgetBytes,
+      @Nullable Long usedBytes,
+      @Nullable String renews) {}
 
-    /**
-     * The reports that await acknowledgement by the authority.
-     *
-     * @param epoch the epoch of the sequence numbers; 0 while the node is requesting one
-     * @param acknowledged the last acknowledged sequence number in the epoch
-     * @param failure the reason why reports cannot be written to disk
-     */
-    public record PendingReports(
-            int depth,
-            long bytes,
-            @Nullable Instant oldest,
-            long epoch,
-            long acknowledged,
-            long dropped,
-            @Nullable String failure) {}
+  /**
+   * The reports that await acknowledgement by the authority.
+   *
+   * @param epoch the epoch of the sequence numbers; 0 while the node is requesting one
+   * @param acknowledged the last acknowledged sequence number in the epoch
+   * @param failure the reason why reports cannot be written to disk
+   */
+  public record PendingReports(
+      int depth,
+      long bytes,
+      @Nullable Instant oldest,
+      long epoch,
+      long acknowledged,
+      long dropped,
+      @Nullable String failure) {}
 }

@@ -14,107 +14,107 @@ import org.jspecify.annotations.Nullable;
  * RequestUri}.
  */
 sealed interface PeerRequest {
-    int MAX_PORT = 65_535;
+  int MAX_PORT = 65_535;
 
-    /** Requests the receiver's explanation of its path to the node with the given subject. */
-    record Path(String to) implements PeerRequest {}
+  /** Requests the receiver's explanation of its path to the node with the given subject. */
+  record Path(String to) implements PeerRequest {}
 
-    /** Requests the receiver's health, and whether its records match the given digest. */
-    record Check(String revision) implements PeerRequest {}
+  /** Requests the receiver's health, and whether its records match the given digest. */
+  record Check(String revision) implements PeerRequest {}
 
-    /** Requests the events that the receiver has recorded for its tunnel to the sender. */
-    record FlightRecord() implements PeerRequest {}
+  /** Requests the events that the receiver has recorded for its tunnel to the sender. */
+  record FlightRecord() implements PeerRequest {}
 
-    /** Requests the endpoints that the receiver selects for a Service ({@code namespace/name}). */
-    record Endpoints(String service) implements PeerRequest {}
+  /** Requests the endpoints that the receiver selects for a Service ({@code namespace/name}). */
+  record Endpoints(String service) implements PeerRequest {}
 
-    /** Requests the receiver's resolution of a DNS name. */
-    record Lookup(String name, String type) implements PeerRequest {}
+  /** Requests the receiver's resolution of a DNS name. */
+  record Lookup(String name, String type) implements PeerRequest {}
 
-    /**
-     * Requests a part of a node's support bundle.
-     *
-     * @param id chosen by the client; a new value starts the collection of a new bundle
-     */
-    record Bundle(String node, long id, int offset) implements PeerRequest {}
+  /**
+   * Requests a part of a node's support bundle.
+   *
+   * @param id chosen by the client; a new value starts the collection of a new bundle
+   */
+  record Bundle(String node, long id, int offset) implements PeerRequest {}
 
-    /** Requests that the receiver send 1 to 99 echo requests to an address. */
-    record Echo(IpAddress to, int count) implements PeerRequest {
-        public Echo {
-            RequestUri.requireRange("count", count, 1, 99);
-        }
+  /** Requests that the receiver send 1 to 99 echo requests to an address. */
+  record Echo(IpAddress to, int count) implements PeerRequest {
+    public Echo {
+      RequestUri.requireRange("count", count, 1, 99);
+    }
+  }
+
+  /** Requests that the receiver test a TCP or UDP port of a pod in another cluster. */
+  record Connect(IpAddress to, boolean tcp, int port) implements PeerRequest {
+    public Connect {
+      RequestUri.requireRange("port", port, 1, MAX_PORT);
+    }
+  }
+
+  /**
+   * Requests the receiver's network policy decision for a connection of one of its pods.
+   *
+   * @param protocol null for all ports
+   */
+  record Policy(
+      Direction direction,
+      IpAddress client,
+      IpAddress server,
+      @Nullable TransportProtocol protocol,
+      int number)
+      implements PeerRequest {
+    static final String PREFIX = RequestUri.pathOf(Policy.class) + "?";
+
+    public Policy {
+      RequestUri.requireRange("port", number, protocol == null ? 0 : 1, MAX_PORT);
     }
 
-    /** Requests that the receiver test a TCP or UDP port of a pod in another cluster. */
-    record Connect(IpAddress to, boolean tcp, int port) implements PeerRequest {
-        public Connect {
-            RequestUri.requireRange("port", port, 1, MAX_PORT);
-        }
+    Policy(
+        Direction direction,
+        IpAddress client,
+        IpAddress server,
+        @Nullable EquivalentPortRange port) {
+      this(
+          direction,
+          client,
+          server,
+          port == null ? null : port.protocol(),
+          port == null ? 0 : port.first());
     }
 
-    /**
-     * Requests the receiver's network policy decision for a connection of one of its pods.
-     *
-     * @param protocol null for all ports
-     */
-    record Policy(
-            Direction direction,
-            IpAddress client,
-            IpAddress server,
-            @Nullable TransportProtocol protocol,
-            int number)
-            implements PeerRequest {
-        static final String PREFIX = RequestUri.pathOf(Policy.class) + "?";
-
-        public Policy {
-            RequestUri.requireRange("port", number, protocol == null ? 0 : 1, MAX_PORT);
-        }
-
-        Policy(
-                Direction direction,
-                IpAddress client,
-                IpAddress server,
-                @Nullable EquivalentPortRange port) {
-            this(
-                    direction,
-                    client,
-                    server,
-                    port == null ? null : port.protocol(),
-                    port == null ? 0 : port.first());
-        }
-
-        /** Returns the port, or null for all ports. */
-        @Nullable EquivalentPortRange port() {
-            return protocol == null ? null : new EquivalentPortRange(protocol, number, number);
-        }
-
-        /** Returns the address of the pod whose policies apply. */
-        IpAddress pod() {
-            return direction == Direction.EGRESS ? client : server;
-        }
-
-        /** Returns the address of the other end. */
-        IpAddress peer() {
-            return direction == Direction.EGRESS ? server : client;
-        }
-
-        /** Returns whether the other end is on the given node, which may then send this request. */
-        boolean concerns(NodeGrant node) {
-            return node.fabricAddress().equals(peer()) || peer().isWithin(node.podCidrs());
-        }
+    /** Returns the port, or null for all ports. */
+    @Nullable EquivalentPortRange port() {
+      return protocol == null ? null : new EquivalentPortRange(protocol, number, number);
     }
 
-    /** Returns the line that is transmitted. */
-    default String line() {
-        return RequestUri.of((Record) this).toString();
+    /** Returns the address of the pod whose policies apply. */
+    IpAddress pod() {
+      return direction == Direction.EGRESS ? client : server;
     }
 
-    /** Parses an untrusted line from another node, and returns null if the line is malformed. */
-    static @Nullable PeerRequest parse(String line) {
-        try {
-            return RequestUri.parse(line).toRequest(PeerRequest.class);
-        } catch (IllegalArgumentException malformed) {
-            return null;
-        }
+    /** Returns the address of the other end. */
+    IpAddress peer() {
+      return direction == Direction.EGRESS ? server : client;
     }
+
+    /** Returns whether the other end is on the given node, which may then send this request. */
+    boolean concerns(NodeGrant node) {
+      return node.fabricAddress().equals(peer()) || peer().isWithin(node.podCidrs());
+    }
+  }
+
+  /** Returns the line that is transmitted. */
+  default String line() {
+    return RequestUri.of((Record) this).toString();
+  }
+
+  /** Parses an untrusted line from another node, and returns null if the line is malformed. */
+  static @Nullable PeerRequest parse(String line) {
+    try {
+      return RequestUri.parse(line).toRequest(PeerRequest.class);
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
+  }
 }

@@ -7,6 +7,6 @@ import java.util.List;
 
 /** The pods that a node knows. */
 public record PodsReply(List<Pod> pods) {
-    /** A pod, named as {@code namespace/name}. */
-    public record Pod(String name, String node, List<IpAddress> addresses) {}
+  /** A pod, named as {@code namespace/name}. */
+  public record Pod(String name, String node, List<IpAddress> addresses) {}
 }

@@ -17,76 +17,75 @@ import org.jspecify.annotations.Nullable;
  * @param ageSeconds the time since the policies were published, or null if none were evaluated
  */
 public record PolicyCheckResult(
-        Outcome state,
-        String message,
-        String fix,
-        String tier,
-        List<String> policies,
-        @Nullable Long rule,
-        @Nullable Long ageSeconds) {
-    private static final int MAX_POLICIES = 10;
+    Outcome state,
+    String message,
+    String fix,
+    String tier,
+    List<String> policies,
+    @Nullable Long rule,
+    @Nullable Long ageSeconds) {
+  private static final int MAX_POLICIES = 10;
 
-    /** The effect of the policies on a connection, from the least to the most severe. */
-    public enum Outcome {
-        ALLOWED,
-        UNENFORCED,
-        /** Only some ports are allowed. This occurs only if no port was given. */
-        PARTIAL,
-        UNKNOWN,
-        /** The pod's bridge port is closed, so the pod has no connectivity at all. */
-        CLOSED,
-        DENIED;
+  /** The effect of the policies on a connection, from the least to the most severe. */
+  public enum Outcome {
+    ALLOWED,
+    UNENFORCED,
+    /** Only some ports are allowed. This occurs only if no port was given. */
+    PARTIAL,
+    UNKNOWN,
+    /** The pod's bridge port is closed, so the pod has no connectivity at all. */
+    CLOSED,
+    DENIED;
 
-        boolean blocks() {
-            return this == CLOSED || this == DENIED;
-        }
-
-        @Override
-        public String toString() {
-            return EnumNames.lower(this);
-        }
+    boolean blocks() {
+      return this == CLOSED || this == DENIED;
     }
 
-    /** Creates a result for which no policy was evaluated. */
-    PolicyCheckResult(Outcome state, String message, String fix) {
-        this(state, message, fix, "", List.of(), null, null);
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
     }
+  }
 
-    /** Returns a result that reports this decision only as the expected decision. */
-    PolicyCheckResult asExpected(Outcome actual, String reason, String otherFix) {
-        return new PolicyCheckResult(
-                actual,
-                ageSeconds == null
-                        ? reason
-                        : "%s; by the policies, the result would be '%s': %s"
-                                .formatted(reason, state, message),
-                otherFix,
-                tier,
-                policies,
-                rule,
-                ageSeconds);
-    }
+  /** Creates a result for which no policy was evaluated. */
+  PolicyCheckResult(Outcome state, String message, String fix) {
+    this(state, message, fix, "", List.of(), null, null);
+  }
 
-    /** Appends a note to the message, unless the note is empty. */
-    PolicyCheckResult withNote(String note) {
-        return note.isEmpty() ? this : withMessage(message + "; " + note);
-    }
+  /** Returns a result that reports this decision only as the expected decision. */
+  PolicyCheckResult asExpected(Outcome actual, String reason, String otherFix) {
+    return new PolicyCheckResult(
+        actual,
+        ageSeconds == null
+            ? reason
+            : "%s; by the policies, the result would be '%s': %s".formatted(reason, state, message),
+        otherFix,
+        tier,
+        policies,
+        rule,
+        ageSeconds);
+  }
 
-    PolicyCheckResult withMessage(String other) {
-        return new PolicyCheckResult(state, other, fix, tier, policies, rule, ageSeconds);
-    }
+  /** Appends a note to the message, unless the note is empty. */
+  PolicyCheckResult withNote(String note) {
+    return note.isEmpty() ? this : withMessage(message + "; " + note);
+  }
 
-    /** Returns this decision as that of one end of a connection. */
-    ExplainReply.ConnectionEndDecision at(Direction direction, String node) {
-        return new ExplainReply.ConnectionEndDecision(
-                direction,
-                node,
-                state,
-                message,
-                fix,
-                tier,
-                policies.stream().limit(MAX_POLICIES).toList(),
-                rule,
-                ageSeconds);
-    }
+  PolicyCheckResult withMessage(String other) {
+    return new PolicyCheckResult(state, other, fix, tier, policies, rule, ageSeconds);
+  }
+
+  /** Returns this decision as that of one end of a connection. */
+  ExplainReply.ConnectionEndDecision at(Direction direction, String node) {
+    return new ExplainReply.ConnectionEndDecision(
+        direction,
+        node,
+        state,
+        message,
+        fix,
+        tier,
+        policies.stream().limit(MAX_POLICIES).toList(),
+        rule,
+        ageSeconds);
+  }
 }

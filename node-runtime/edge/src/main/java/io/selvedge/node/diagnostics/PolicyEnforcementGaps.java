@@ -20,115 +20,112 @@ import java.util.stream.Collectors;
  * are no findings while no policy exists. Findings do not change a node's health.
  */
 public final class PolicyEnforcementGaps {
-    /** The code of all findings. */
-    public static final String CODE = "network-policy";
+  /** The code of all findings. */
+  public static final String CODE = "network-policy";
 
-    static final String FLANNEL_FIX =
-            "run the pods that need protection on edges, or use Calico or Selvedge as the cloud's"
-                    + " CNI plugin";
-    private static final int MAX_LISTED = 10;
+  static final String FLANNEL_FIX =
+      "run the pods that need protection on edges, or use Calico or Selvedge as the cloud's"
+          + " CNI plugin";
+  private static final int MAX_LISTED = 10;
 
-    private PolicyEnforcementGaps() {}
+  private PolicyEnforcementGaps() {}
 
-    static List<Problem> of(StatusRegistry statusRegistry, View view, List<NodeCheckResult> nodes) {
-        var findings = new ArrayList<Problem>();
-        var intent = statusRegistry.intent();
-        var snapshot = statusRegistry.policyState().policies().snapshot();
-        Collection<NetworkPolicy> policies =
-                intent != null && !intent.policies().policies().isEmpty()
-                        ? intent.policies().policies().values()
-                        : snapshot == null ? List.of() : snapshot.policies().values();
-        // A node that has the intent reports the switch and unsupported peers as manifest problems.
-        if (policies.isEmpty() || (intent != null && !intent.policies().enabled())) {
-            return findings;
-        }
-        var cloud = view.cloud();
-        var attaching =
-                view.nodeGrants()
-                        .filter(grant ->
-                                !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
-                        .map(grant -> grant.name())
-                        .collect(Collectors.toSet());
-        for (var mode :
-                List.of(
-                        PolicyEnforcementState.Mode.WAITING,
-                        PolicyEnforcementState.Mode.CLOSED,
-                        PolicyEnforcementState.Mode.DISABLED,
-                        PolicyEnforcementState.Mode.FAILED)) {
-            var names =
-                    nodes.stream()
-                            .filter(node ->
-                                    node.networkPolicy() != null
-                                            && node.networkPolicy()
-                                                    .state()
-                                                    .equals(EnumNames.kebab(mode)))
-                            .map(NodeCheckResult::node)
-                            .filter(attaching::contains)
-                            .sorted()
-                            .toList();
-            if (!names.isEmpty()) {
-                var reason =
-                        mode == PolicyEnforcementState.Mode.FAILED
-                                ? Problem.error(
-                                        "the rules could not be applied, and earlier rules may be in effect",
-                                        "fix the error that the node reports")
-                                : Problem.error(
-                                        "the current policies have not arrived there",
-                                        LocalPolicyExplainer.WAITING_FIX);
-                findings.add(
-                        reason.withPrefix(
-                                "network policies are not enforced on %s: "
-                                        .formatted(Texts.abbreviate(names, MAX_LISTED))));
+  static List<Problem> of(StatusRegistry statusRegistry, View view, List<NodeCheckResult> nodes) {
+    var findings = new ArrayList<Problem>();
+    var intent = statusRegistry.intent();
+    var snapshot = statusRegistry.policyState().policies().snapshot();
+    Collection<NetworkPolicy> policies =
+        intent != null && !intent.policies().policies().isEmpty()
+            ? intent.policies().policies().values()
+            : snapshot == null ? List.of() : snapshot.policies().values();
+    // A node that has the intent reports the switch and unsupported peers as manifest problems.
+    if (policies.isEmpty() || (intent != null && !intent.policies().enabled())) {
+      return findings;
+    }
+    var cloud = view.cloud();
+    var attaching =
+        view.nodeGrants()
+            .filter(grant -> !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
+            .map(grant -> grant.name())
+            .collect(Collectors.toSet());
+    for (var mode :
+        List.of(
+            PolicyEnforcementState.Mode.WAITING,
+            PolicyEnforcementState.Mode.CLOSED,
+            PolicyEnforcementState.Mode.DISABLED,
+            PolicyEnforcementState.Mode.FAILED)) {
+      var names =
+          nodes.stream()
+              .filter(node ->
+                  node.networkPolicy() != null
+                      && node.networkPolicy().state().equals(EnumNames.kebab(mode)))
+              .map(NodeCheckResult::node)
+              .filter(attaching::contains)
+              .sorted()
+              .toList();
+      if (!names.isEmpty()) {
+        var reason =
+            mode == PolicyEnforcementState.Mode.FAILED
+                ? Problem.error(
+                    "the rules could not be applied, and earlier rules may be in effect",
+                    "fix the error that the node reports")
+                : Problem.error(
+                    "the current policies have not arrived there",
+                    LocalPolicyExplainer.WAITING_FIX);
+        findings.add(
+            reason.withPrefix(
+                "network policies are not enforced on %s: "
+                    .formatted(Texts.abbreviate(names, MAX_LISTED))));
+      }
+    }
+    switch (cloud.cni()) {
+      case FLANNEL ->
+          findings.add(
+              Problem.warning(
+                  "network policies are not enforced on cloud pods, because they use Flannel",
+                  FLANNEL_FIX));
+      case CALICO ->
+          findings.add(
+              Problem.warning(
+                  "Calico, not Selvedge, enforces network policies on cloud pods",
+                  "if you use ClusterNetworkPolicy, check that your version of Calico supports"
+                      + " it"));
+      case SELVEDGE -> {}
+    }
+    if (intent == null) {
+      policies.stream()
+          .sorted(NetworkPolicy.ORDER)
+          .flatMap(policy -> unsupportedPeers(policy).stream())
+          .limit(MAX_LISTED)
+          .forEach(findings::add);
+    }
+    return findings.stream().map(each -> each.withCode(CODE)).toList();
+  }
+
+  private static List<Problem> unsupportedPeers(NetworkPolicy policy) {
+    var messages = new ArrayList<Problem>();
+    policy
+        .rules()
+        .forEach((direction, rules) -> {
+          for (int index = 0; index < rules.size(); index++) {
+            var rule = rules.get(index);
+            var fields = PolicyDecisionText.unsupportedPeers(rule);
+            if (!fields.isEmpty()) {
+              messages.add(
+                  Problem.error(
+                      "rule %s[%d] of %s has the unsupported peer %s, so %s"
+                          .formatted(
+                              PolicyDecisionText.name(direction),
+                              index,
+                              PolicyDecisionText.name(policy),
+                              fields.getFirst(),
+                              rule.action() == NetworkPolicy.Action.ACCEPT
+                                  ? "that peer allows nothing"
+                                  : "the rule denies everything"),
+                      "use networks, pods or namespaces instead"));
             }
-        }
-        switch (cloud.cni()) {
-            case FLANNEL ->
-                    findings.add(
-                            Problem.warning(
-                                    "network policies are not enforced on cloud pods, because they use Flannel",
-                                    FLANNEL_FIX));
-            case CALICO ->
-                    findings.add(
-                            Problem.warning(
-                                    "Calico, not Selvedge, enforces network policies on cloud pods",
-                                    "if you use ClusterNetworkPolicy, check that your version of Calico supports it"));
-            case SELVEDGE -> {}
-        }
-        if (intent == null) {
-            policies.stream()
-                    .sorted(NetworkPolicy.ORDER)
-                    .flatMap(policy -> unsupportedPeers(policy).stream())
-                    .limit(MAX_LISTED)
-                    .forEach(findings::add);
-        }
-        return findings.stream().map(each -> each.withCode(CODE)).toList();
-    }
-
-    private static List<Problem> unsupportedPeers(NetworkPolicy policy) {
-        var messages = new ArrayList<Problem>();
-        policy.rules()
-                .forEach((direction, rules) -> {
-                    for (int index = 0; index < rules.size(); index++) {
-                        var rule = rules.get(index);
-                        var fields = PolicyDecisionText.unsupportedPeers(rule);
-                        if (!fields.isEmpty()) {
-                            messages.add(
-                                    Problem.error(
-                                            "rule %s[%d] of %s has the unsupported peer %s, so %s"
-                                                    .formatted(
-                                                            PolicyDecisionText.name(direction),
-                                                            index,
-                                                            PolicyDecisionText.name(policy),
-                                                            fields.getFirst(),
-                                                            rule.action()
-                                                                            == NetworkPolicy.Action
-                                                                                    .ACCEPT
-                                                                    ? "that peer allows nothing"
-                                                                    : "the rule denies everything"),
-                                            "use networks, pods or namespaces instead"));
-                        }
-                    }
-                });
-        return messages;
-    }
+          }
+        });
+    return messages;
+  }
 }

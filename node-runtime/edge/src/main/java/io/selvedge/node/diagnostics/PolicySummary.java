@@ -22,45 +22,42 @@ import org.jspecify.annotations.Nullable;
  * @param closedPods the pods without connectivity, as {@code namespace/name} or as a bridge port
  */
 public record PolicySummary(
-        String state,
-        String message,
-        @Nullable Long policies,
-        @Nullable Instant publishedAt,
-        @Nullable Long ageSeconds,
-        @Nullable Instant offlineSince,
-        boolean updating,
-        int pods,
-        int isolatedPods,
-        List<String> closedPods) {
-    private static final int MAX_CLOSED_PODS = 20;
+    String state,
+    String message,
+    @Nullable Long policies,
+    @Nullable Instant publishedAt,
+    @Nullable Long ageSeconds,
+    @Nullable Instant offlineSince,
+    boolean updating,
+    int pods,
+    int isolatedPods,
+    List<String> closedPods) {
+  private static final int MAX_CLOSED_PODS = 20;
 
-    public PolicySummary {
-        closedPods = closedPods.stream().limit(MAX_CLOSED_PODS).toList();
-    }
+  public PolicySummary {
+    closedPods = closedPods.stream().limit(MAX_CLOSED_PODS).toList();
+  }
 
-    static PolicySummary local(StatusRegistry status) {
-        var state = status.policyState();
-        var snapshot = state.policies().snapshot();
-        var names = new TreeMap<String, String>();
-        state.attachments().stream()
-                .filter(pod -> !pod.name().isEmpty())
-                .forEach(pod -> names.put(pod.hostInterface(), pod.id()));
-        var publishedAt = state.publishedAt();
-        return new PolicySummary(
-                EnumNames.kebab(state.mode()),
-                state.mode().description(),
-                snapshot == null ? null : Long.valueOf(snapshot.policies().size()),
-                publishedAt,
-                publishedAt == null
-                        ? null
-                        : Math.max(0, Duration.between(publishedAt, Instant.now()).toSeconds()),
-                status.offlineSince(),
-                state.policies().updating(),
-                state.attachments().size(),
-                state.isolatedPods(),
-                state.closedPorts().stream()
-                        .map(port -> names.getOrDefault(port, port))
-                        .sorted()
-                        .toList());
-    }
+  static PolicySummary local(StatusRegistry status) {
+    var state = status.policyState();
+    var snapshot = state.policies().snapshot();
+    var names = new TreeMap<String, String>();
+    state.attachments().stream()
+        .filter(pod -> !pod.name().isEmpty())
+        .forEach(pod -> names.put(pod.hostInterface(), pod.id()));
+    var publishedAt = state.publishedAt();
+    return new PolicySummary(
+        EnumNames.kebab(state.mode()),
+        state.mode().description(),
+        snapshot == null ? null : Long.valueOf(snapshot.policies().size()),
+        publishedAt,
+        publishedAt == null
+            ? null
+            : Math.max(0, Duration.between(publishedAt, Instant.now()).toSeconds()),
+        status.offlineSince(),
+        state.policies().updating(),
+        state.attachments().size(),
+        state.isolatedPods(),
+        state.closedPorts().stream().map(port -> names.getOrDefault(port, port)).sorted().toList());
+  }
 }

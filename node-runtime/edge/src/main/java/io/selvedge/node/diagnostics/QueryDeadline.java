@@ -15,51 +15,48 @@ import org.jspecify.annotations.Nullable;
  * missed the deadline. Not thread-safe.
  */
 final class QueryDeadline {
-    private final long startedAt = System.nanoTime();
-    private final long nanos;
-    private final TreeSet<String> pending = new TreeSet<>();
+  private final long startedAt = System.nanoTime();
+  private final long nanos;
+  private final TreeSet<String> pending = new TreeSet<>();
 
-    /**
-     * Starts the deadline now. Without a timeout, only the timeouts of the single queries apply.
-     */
-    QueryDeadline(@Nullable Integer timeout) {
-        this.nanos =
-                timeout == null ? TimeUnit.DAYS.toNanos(1) : TimeUnit.MILLISECONDS.toNanos(timeout);
-    }
+  /** Starts the deadline now. Without a timeout, only the timeouts of the single queries apply. */
+  QueryDeadline(@Nullable Integer timeout) {
+    this.nanos =
+        timeout == null ? TimeUnit.DAYS.toNanos(1) : TimeUnit.MILLISECONDS.toNanos(timeout);
+  }
 
-    long nanosLeft() {
-        return Math.max(0, nanos - (System.nanoTime() - startedAt));
-    }
+  long nanosLeft() {
+    return Math.max(0, nanos - (System.nanoTime() - startedAt));
+  }
 
-    /**
-     * Waits for a response until the deadline. If it is late, returns empty and lists its name in
-     * {@link #pending}; the request itself is not cancelled.
-     */
-    <T> Optional<T> await(String name, CompletionStage<T> answer) {
-        var future = answer.thenApply(Optional::of).toCompletableFuture();
-        long left = nanosLeft();
-        var result =
-                left == 0
-                        ? future.getNow(Optional.empty())
-                        : future.completeOnTimeout(Optional.empty(), left, TimeUnit.NANOSECONDS)
-                                .join();
-        if (result.isEmpty()) {
-            pending.add(name);
-        }
-        return result;
+  /**
+   * Waits for a response until the deadline. If it is late, returns empty and lists its name in
+   * {@link #pending}; the request itself is not cancelled.
+   */
+  <T> Optional<T> await(String name, CompletionStage<T> answer) {
+    var future = answer.thenApply(Optional::of).toCompletableFuture();
+    long left = nanosLeft();
+    var result =
+        left == 0
+            ? future.getNow(Optional.empty())
+            : future.completeOnTimeout(Optional.empty(), left, TimeUnit.NANOSECONDS).join();
+    if (result.isEmpty()) {
+      pending.add(name);
     }
+    return result;
+  }
 
-    /** Acquires a permit, and returns whether it was acquired before the deadline. */
-    boolean acquire(Semaphore permits) {
-        try {
-            return nanosLeft() > 0 && permits.tryAcquire(nanosLeft(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+  /** Acquires a permit, and returns whether it was acquired before the deadline. */
+  boolean acquire(Semaphore permits) {
+    try {
+      return nanosLeft() > 0 && permits.tryAcquire(nanosLeft(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
     }
+  }
 
-    List<String> pending() {
-        return List.copyOf(pending);
-    }
+  List<String> pending() {
+    return List.copyOf(pending);
+  }
 }

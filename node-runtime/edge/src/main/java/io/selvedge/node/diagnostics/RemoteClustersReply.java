@@ -7,13 +7,13 @@ import java.util.function.Function;
 
 /** The remote clusters, as one node sees them. */
 public record RemoteClustersReply(List<RemoteClusterReport> clusters) {
-    /** Returns the remote clusters, or none while the node has no configuration. */
-    public static List<RemoteClusterReport> query(
-            Function<DiagnosticsRequest, ApiResponse> diagnostics) {
-        return diagnostics
-                .apply(new DiagnosticsRequest.Clusters())
-                .replyIfOk(RemoteClustersReply.class)
-                .map(RemoteClustersReply::clusters)
-                .orElse(List.of());
-    }
+  /** Returns the remote clusters, or none while the node has no configuration. */
+  public static List<RemoteClusterReport> query(
+      Function<DiagnosticsRequest, ApiResponse> diagnostics) {
+    return diagnostics
+        .apply(new DiagnosticsRequest.Clusters())
+        .replyIfOk(RemoteClustersReply.class)
+        .map(RemoteClustersReply::clusters)
+        .orElse(List.of());
+  }
 }

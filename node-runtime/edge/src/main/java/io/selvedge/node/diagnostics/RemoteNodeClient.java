@@ -25,138 +25,130 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport) {
-    /**
-     * The base timeout for a query. It allows for Akka's Artery transport to reconnect, which takes
-     * up to a second.
-     */
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  /**
+   * The base timeout for a query. It allows for Akka's Artery transport to reconnect, which takes
+   * up to a second.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The longest time that is added to the timeout for a slow link. */
-    private static final long MAX_EXTRA_MILLIS = 20_000;
+  /** The longest time that is added to the timeout for a slow link. */
+  private static final long MAX_EXTRA_MILLIS = 20_000;
 
-    /** The time that is added for a node that this node does not probe. */
-    private static final long UNKNOWN_LINK_MILLIS = 3_000;
+  /** The time that is added for a node that this node does not probe. */
+  private static final long UNKNOWN_LINK_MILLIS = 3_000;
 
-    /** The maximum number of nodes that are queried concurrently. */
-    private static final int MAX_CONCURRENT = 64;
+  /** The maximum number of nodes that are queried concurrently. */
+  private static final int MAX_CONCURRENT = 64;
 
-    /** Queries nodes and returns the responses that arrive before the deadline. */
-    <T> List<T> queryAll(
-            ViewAndPlan state,
-            Collection<Subject> all,
-            QueryDeadline deadline,
-            Function<Subject, CompletionStage<T>> request) {
-        var self = state.self();
-        // An unresponsive node occupies one permit until it times out, and delays no other node.
-        var permits = new Semaphore(MAX_CONCURRENT);
-        var answers = new LinkedHashMap<Subject, CompletionStage<T>>();
-        for (var node : all) {
-            if (node.equals(self) || lacksTunnel(state, node)) {
-                answers.put(node, request.apply(node));
-            } else if (deadline.acquire(permits)) {
-                answers.put(node, request.apply(node).whenComplete((_, _) -> permits.release()));
-            } else {
-                answers.put(node, new CompletableFuture<>());
-            }
-        }
-        var results = new ArrayList<T>();
-        answers.forEach((node, answer) ->
-                deadline.await(DiagnosticsService.name(state, node), answer)
-                        .ifPresent(results::add));
-        return results;
+  /** Queries nodes and returns the responses that arrive before the deadline. */
+  <T> List<T> queryAll(
+      ViewAndPlan state,
+      Collection<Subject> all,
+      QueryDeadline deadline,
+      Function<Subject, CompletionStage<T>> request) {
+    var self = state.self();
+    // An unresponsive node occupies one permit until it times out, and delays no other node.
+    var permits = new Semaphore(MAX_CONCURRENT);
+    var answers = new LinkedHashMap<Subject, CompletionStage<T>>();
+    for (var node : all) {
+      if (node.equals(self) || lacksTunnel(state, node)) {
+        answers.put(node, request.apply(node));
+      } else if (deadline.acquire(permits)) {
+        answers.put(node, request.apply(node).whenComplete((_, _) -> permits.release()));
+      } else {
+        answers.put(node, new CompletableFuture<>());
+      }
     }
+    var results = new ArrayList<T>();
+    answers.forEach((node, answer) ->
+        deadline.await(DiagnosticsService.name(state, node), answer).ifPresent(results::add));
+    return results;
+  }
 
-    /**
-     * Returns whether no tunnel to a node is up, including a newly planned peer that has no path
-     * status yet. Such a node is not queried, because Akka would keep retrying the connection for a
-     * long time.
-     */
-    private boolean lacksTunnel(ViewAndPlan state, Subject node) {
-        var paths = statusRegistry.paths().peers();
-        var path = paths.get(DiagnosticsService.name(state, node));
-        if (path == null
-                && state.plan().isForwarding()
-                && state.plan().assignment().unassigned().containsKey(node)) {
-            return state.view().connectorsOf(node).isEmpty();
-        }
-        return path == null
-                ? !paths.isEmpty() && state.plan().peers().containsKey(node)
-                : path.state() != PeerPath.State.UP;
+  /**
+   * Returns whether no tunnel to a node is up, including a newly planned peer that has no path
+   * status yet. Such a node is not queried, because Akka would keep retrying the connection for a
+   * long time.
+   */
+  private boolean lacksTunnel(ViewAndPlan state, Subject node) {
+    var paths = statusRegistry.paths().peers();
+    var path = paths.get(DiagnosticsService.name(state, node));
+    if (path == null
+        && state.plan().isForwarding()
+        && state.plan().assignment().unassigned().containsKey(node)) {
+      return state.view().connectorsOf(node).isEmpty();
     }
+    return path == null
+        ? !paths.isEmpty() && state.plan().peers().containsKey(node)
+        : path.state() != PeerPath.State.UP;
+  }
 
-    /**
-     * Queries one node.
-     *
-     * @param onNoResponse converts the reason for a missing response into a result
-     */
-    <R, T> CompletionStage<T> query(
-            ViewAndPlan state,
-            Subject node,
-            PeerRequest request,
-            Class<R> type,
-            Function<R, T> answer,
-            Function<String, T> onNoResponse) {
-        var grant = DiagnosticsService.grant(state, node);
-        if (lacksTunnel(state, node)) {
-            return CompletableFuture.completedStage(
-                    onNoResponse.apply("cannot be queried: no tunnel to it is up"));
-        }
-        var health = statusRegistry.tunnels().health().get(grant.name());
-        boolean healthy = health != null && health.health() == PathHealth.HEALTHY;
-        var timeout =
-                request instanceof PeerRequest.Echo || request instanceof PeerRequest.Connect
-                        ? TIMEOUT.multipliedBy(4)
-                        : healthy ? TIMEOUT.multipliedBy(2) : TIMEOUT;
-        // A query may have to reconnect, and its segments may be lost.
-        long slowLink =
-                health == null
-                        ? UNKNOWN_LINK_MILLIS
-                        : Math.min(
-                                2 * statusRegistry.quality(grant.name()).exchangeMillis(),
-                                MAX_EXTRA_MILLIS);
-        return transport
-                .query(grant.fabricAddress(), request.line(), timeout.plusMillis(slowLink))
-                .thenApply(Json::parseUntrusted)
-                .thenApply(reply ->
-                        reply.get("error") instanceof String error
-                                ? onNoResponse.apply("reports: " + error)
-                                : answer.apply(Json.fromTree(reply, type)))
-                .exceptionally(failure ->
-                        onNoResponse.apply(
-                                failure.getCause() instanceof IllegalStateException notSent
-                                        ? "cannot be queried: " + notSent.getMessage()
-                                        : healthy
-                                                ? "is not responding, although its pods answered the"
-                                                        + " last probe: it is overloaded, has just lost its"
-                                                        + " connection, or its agent is not running"
-                                                : "is not responding: it is powered off, overloaded"
-                                                        + " or unreachable from this node"));
+  /**
+   * Queries one node.
+   *
+   * @param onNoResponse converts the reason for a missing response into a result
+   */
+  <R, T> CompletionStage<T> query(
+      ViewAndPlan state,
+      Subject node,
+      PeerRequest request,
+      Class<R> type,
+      Function<R, T> answer,
+      Function<String, T> onNoResponse) {
+    var grant = DiagnosticsService.grant(state, node);
+    if (lacksTunnel(state, node)) {
+      return CompletableFuture.completedStage(
+          onNoResponse.apply("cannot be queried: no tunnel to it is up"));
     }
+    var health = statusRegistry.tunnels().health().get(grant.name());
+    boolean healthy = health != null && health.health() == PathHealth.HEALTHY;
+    var timeout =
+        request instanceof PeerRequest.Echo || request instanceof PeerRequest.Connect
+            ? TIMEOUT.multipliedBy(4)
+            : healthy ? TIMEOUT.multipliedBy(2) : TIMEOUT;
+    // A query may have to reconnect, and its segments may be lost.
+    long slowLink =
+        health == null
+            ? UNKNOWN_LINK_MILLIS
+            : Math.min(2 * statusRegistry.quality(grant.name()).exchangeMillis(), MAX_EXTRA_MILLIS);
+    return transport
+        .query(grant.fabricAddress(), request.line(), timeout.plusMillis(slowLink))
+        .thenApply(Json::parseUntrusted)
+        .thenApply(reply ->
+            reply.get("error") instanceof String error
+                ? onNoResponse.apply("reports: " + error)
+                : answer.apply(Json.fromTree(reply, type)))
+        .exceptionally(failure ->
+            onNoResponse.apply(
+                failure.getCause() instanceof IllegalStateException notSent
+                    ? "cannot be queried: " + notSent.getMessage()
+                    : healthy
+                        ? "is not responding, although its pods answered the"
+                            + " last probe: it is overloaded, has just lost its"
+                            + " connection, or its agent is not running"
+                        : "is not responding: it is powered off, overloaded"
+                            + " or unreachable from this node"));
+  }
 
-    /**
-     * Queries one node and waits for its reply.
-     *
-     * @param hint follows the reason for a missing reply in the message of the {@link
-     *     QueryException}
-     */
-    <R> R await(ViewAndPlan state, Subject node, PeerRequest request, Class<R> type, String hint) {
-        return this.<R, Supplier<R>>query(
-                        state,
-                        node,
-                        request,
-                        type,
-                        reply -> () -> reply,
-                        reason ->
-                                () -> {
-                                    throw new QueryException(
-                                            503,
-                                            DiagnosticsService.name(state, node)
-                                                    + " "
-                                                    + reason
-                                                    + hint);
-                                })
-                .toCompletableFuture()
-                .join()
-                .get();
-    }
+  /**
+   * Queries one node and waits for its reply.
+   *
+   * @param hint follows the reason for a missing reply in the message of the {@link QueryException}
+   */
+  <R> R await(ViewAndPlan state, Subject node, PeerRequest request, Class<R> type, String hint) {
+    return this.<R, Supplier<R>>query(
+            state,
+            node,
+            request,
+            type,
+            reply -> () -> reply,
+            reason ->
+                () -> {
+                  throw new QueryException(
+                      503, DiagnosticsService.name(state, node) + " " + reason + hint);
+                })
+        .toCompletableFuture()
+        .join()
+        .get();
+  }
 }

@@ -17,35 +17,35 @@ import org.jspecify.annotations.Nullable;
  * @param since the time since which the reason applies; null if only the audit log knows it
  */
 public record ServiceEndpointDecision(
-        String pod,
-        String node,
-        String cluster,
-        String address,
-        String verdict,
-        String why,
-        @Nullable Instant since) {
-    static ServiceEndpointDecision of(
-            View view,
-            EndpointCandidate endpoint,
-            Object address,
-            String verdict,
-            String why,
-            @Nullable Instant since) {
-        var pod = endpoint.pod();
-        var grant = pod.node() == null ? null : view.nodeGrant(pod.node());
-        var exporter = endpoint.exporter();
-        return new ServiceEndpointDecision(
-                pod.name(),
-                grant == null ? "" : grant.name(),
-                exporter != null && exporter.isRemote() ? exporter.cluster() : "",
-                address.toString(),
-                verdict,
-                why,
-                since);
-    }
+    String pod,
+    String node,
+    String cluster,
+    String address,
+    String verdict,
+    String why,
+    @Nullable Instant since) {
+  static ServiceEndpointDecision of(
+      View view,
+      EndpointCandidate endpoint,
+      Object address,
+      String verdict,
+      String why,
+      @Nullable Instant since) {
+    var pod = endpoint.pod();
+    var grant = pod.node() == null ? null : view.nodeGrant(pod.node());
+    var exporter = endpoint.exporter();
+    return new ServiceEndpointDecision(
+        pod.name(),
+        grant == null ? "" : grant.name(),
+        exporter != null && exporter.isRemote() ? exporter.cluster() : "",
+        address.toString(),
+        verdict,
+        why,
+        since);
+  }
 
-    /** Returns the node of the endpoint, or its cluster if the endpoint is remote. */
-    public String location() {
-        return cluster.isEmpty() ? node : "cluster " + cluster;
-    }
+  /** Returns the node of the endpoint, or its cluster if the endpoint is remote. */
+  public String location() {
+    return cluster.isEmpty() ? node : "cluster " + cluster;
+  }
 }

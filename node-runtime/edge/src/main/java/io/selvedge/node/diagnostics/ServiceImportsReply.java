@@ -7,12 +7,12 @@ import java.util.List;
 
 /** The Services in {@code clusterset.local}, as a node computes them. */
 public record ServiceImportsReply(List<ServiceImport> serviceimports) {
-    /** A summary of one ServiceImport, with the clusters that export it and their conflicts. */
-    public record ServiceImport(
-            String name,
-            String type,
-            List<IpAddress> ips,
-            List<String> ports,
-            List<String> clusters,
-            List<String> conflicts) {}
+  /** A summary of one ServiceImport, with the clusters that export it and their conflicts. */
+  public record ServiceImport(
+      String name,
+      String type,
+      List<IpAddress> ips,
+      List<String> ports,
+      List<String> clusters,
+      List<String> conflicts) {}
 }

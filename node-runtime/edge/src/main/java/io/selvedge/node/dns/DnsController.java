@@ -35,225 +35,211 @@ import org.jspecify.annotations.Nullable;
  * not wait for it.
  */
 public final class DnsController implements AutoCloseable {
-    /** The component name under which DNS faults are reported. */
-    public static final String COMPONENT = "dns";
+  /** The component name under which DNS faults are reported. */
+  public static final String COMPONENT = "dns";
 
-    public static final String UPSTREAM_WARNING = "dns-upstream";
+  public static final String UPSTREAM_WARNING = "dns-upstream";
 
-    private static final String STUB_DOMAINS_WARNING = "dns-stub-domains";
+  private static final String STUB_DOMAINS_WARNING = "dns-stub-domains";
 
-    private final PodDnsMonitor monitor;
-    private final DnsSettings settings;
-    private final StatusRegistry statusRegistry;
-    private final DnsFallbackController fallback;
-    private @Nullable ServiceDnsSnapshot facts;
-    private @Nullable DnsServer server;
-    private boolean starting;
-    private boolean closed;
+  private final PodDnsMonitor monitor;
+  private final DnsSettings settings;
+  private final StatusRegistry statusRegistry;
+  private final DnsFallbackController fallback;
+  private @Nullable ServiceDnsSnapshot facts;
+  private @Nullable DnsServer server;
+  private boolean starting;
+  private boolean closed;
 
-    /**
-     * Creates a controller whose server has not started yet.
-     *
-     * @param directory a directory in which Netty may temporarily unpack its native library
-     * @param fallback is updated and closed by this controller
-     * @param monitor is updated and closed by this controller
-     */
-    public DnsController(
-            DnsSettings settings,
-            Path directory,
-            StatusRegistry statusRegistry,
-            DnsFallbackController fallback,
-            PodDnsMonitor monitor) {
-        System.setProperty("io.netty.native.workdir", directory.toString());
-        this.fallback = fallback;
-        this.monitor = monitor;
-        this.settings = settings;
-        this.statusRegistry = statusRegistry;
-        statusRegistry.publish(
-                settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
+  /**
+   * Creates a controller whose server has not started yet.
+   *
+   * @param directory a directory in which Netty may temporarily unpack its native library
+   * @param fallback is updated and closed by this controller
+   * @param monitor is updated and closed by this controller
+   */
+  public DnsController(
+      DnsSettings settings,
+      Path directory,
+      StatusRegistry statusRegistry,
+      DnsFallbackController fallback,
+      PodDnsMonitor monitor) {
+    System.setProperty("io.netty.native.workdir", directory.toString());
+    this.fallback = fallback;
+    this.monitor = monitor;
+    this.settings = settings;
+    this.statusRegistry = statusRegistry;
+    statusRegistry.publish(
+        settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
+  }
+
+  /**
+   * Updates the services, view and plan from which DNS responses are built, and starts the server
+   * if necessary.
+   */
+  public synchronized void update(ServiceDnsSnapshot now) {
+    statusRegistry.publish(now);
+    if (closed || (facts != null && facts.isSameAs(now))) {
+      return;
     }
-
-    /**
-     * Updates the services, view and plan from which DNS responses are built, and starts the server
-     * if necessary.
-     */
-    public synchronized void update(ServiceDnsSnapshot now) {
-        statusRegistry.publish(now);
-        if (closed || (facts != null && facts.isSameAs(now))) {
-            return;
-        }
-        var addresses = settings.addresses().stream().filter(now.plan()::hasAddress);
-        var path = PodDnsAddresses.of(now, addresses.toList());
-        monitor.update(path);
-        if (!settings.enabled()) {
-            return;
-        }
-        warnOfLocalStubDomains(now);
-        facts = now;
-        fallback.update(now, path);
-        if (server != null) {
-            server.serve(now, listeners(now.plan(), now.view()));
-        } else if (!starting) {
-            starting = !listeners(now.plan(), now.view()).isEmpty();
-            statusRegistry.publish(
-                    starting ? new DnsServerState.Starting() : new DnsServerState.Off());
-            if (starting) {
-                Thread.ofPlatform().name("dns-start").daemon().start(() -> start(now));
-            }
-        }
+    var addresses = settings.addresses().stream().filter(now.plan()::hasAddress);
+    var path = PodDnsAddresses.of(now, addresses.toList());
+    monitor.update(path);
+    if (!settings.enabled()) {
+      return;
     }
-
-    private void warnOfLocalStubDomains(ServiceDnsSnapshot now) {
-        var domain = settings.server().resolve().zones().domain();
-        var ignored =
-                now.fabricDns().forwards().keySet().stream()
-                        .filter(zone -> DomainName.parse(zone).isIn(domain))
-                        .toList();
-        if (ignored.isEmpty()) {
-            statusRegistry.problems().clear(STUB_DOMAINS_WARNING);
-        } else {
-            statusRegistry
-                    .problems()
-                    .set(
-                            STUB_DOMAINS_WARNING,
-                            Problem.warning(
-                                    "the stub domains %s are ignored because they are in the cluster domain %s"
-                                            .formatted(ignored, domain),
-                                    "remove them from the Fabric's dns.stubDomains"));
-        }
+    warnOfLocalStubDomains(now);
+    facts = now;
+    fallback.update(now, path);
+    if (server != null) {
+      server.serve(now, listeners(now.plan(), now.view()));
+    } else if (!starting) {
+      starting = !listeners(now.plan(), now.view()).isEmpty();
+      statusRegistry.publish(starting ? new DnsServerState.Starting() : new DnsServerState.Off());
+      if (starting) {
+        Thread.ofPlatform().name("dns-start").daemon().start(() -> start(now));
+      }
     }
+  }
 
-    private void start(ServiceDnsSnapshot first) {
-        try {
-            onStarted(new DnsServer(settings.server(), first, this::onCondition));
-        } catch (RuntimeException failed) {
-            onStartFailure(failed);
-        }
+  private void warnOfLocalStubDomains(ServiceDnsSnapshot now) {
+    var domain = settings.server().resolve().zones().domain();
+    var ignored =
+        now.fabricDns().forwards().keySet().stream()
+            .filter(zone -> DomainName.parse(zone).isIn(domain))
+            .toList();
+    if (ignored.isEmpty()) {
+      statusRegistry.problems().clear(STUB_DOMAINS_WARNING);
+    } else {
+      statusRegistry
+          .problems()
+          .set(
+              STUB_DOMAINS_WARNING,
+              Problem.warning(
+                  "the stub domains %s are ignored because they are in the cluster domain %s"
+                      .formatted(ignored, domain),
+                  "remove them from the Fabric's dns.stubDomains"));
     }
+  }
 
-    private synchronized void onStarted(DnsServer started) {
-        if (closed) {
-            started.close();
-            return;
-        }
-        var now = Objects.requireNonNull(facts);
-        server = started;
-        started.serve(now, listeners(now.plan(), now.view()));
-        fallback.watch(started);
+  private void start(ServiceDnsSnapshot first) {
+    try {
+      onStarted(new DnsServer(settings.server(), first, this::onCondition));
+    } catch (RuntimeException failed) {
+      onStartFailure(failed);
     }
+  }
 
-    private synchronized void onStartFailure(RuntimeException failed) {
-        statusRegistry
-                .problems()
-                .set(COMPONENT, Problem.error("failed to start the DNS server: " + failed));
-        facts = null;
-        starting = false;
+  private synchronized void onStarted(DnsServer started) {
+    if (closed) {
+      started.close();
+      return;
     }
+    var now = Objects.requireNonNull(facts);
+    server = started;
+    started.serve(now, listeners(now.plan(), now.view()));
+    fallback.watch(started);
+  }
 
-    private Set<ListenEndpoint> listeners(Plan plan, View view) {
-        var listeners = new HashSet<ListenEndpoint>();
-        for (var address : settings.addresses()) {
-            if (plan.hasAddress(address)) {
-                listeners.add(
-                        new ListenEndpoint(
-                                new InetSocketAddress(
-                                        address.toInetAddress(), ResolvConfReader.PORT),
-                                false));
-            }
-        }
-        var grant = view.nodeGrant(plan.self());
-        if (grant != null && settings.externalPort() != 0) {
-            var open =
-                    settings.externalAddresses().isEmpty() && grant.isConnector()
-                            ? gateways(plan, grant)
-                            : settings.externalAddresses();
-            open.forEach(address ->
-                    listeners.add(
-                            new ListenEndpoint(
-                                    new InetSocketAddress(
-                                            address.toInetAddress(), settings.externalPort()),
-                                    true)));
-        }
-        return listeners;
-    }
+  private synchronized void onStartFailure(RuntimeException failed) {
+    statusRegistry
+        .problems()
+        .set(COMPONENT, Problem.error("failed to start the DNS server: " + failed));
+    facts = null;
+    starting = false;
+  }
 
-    private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
-        return grant.podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList();
+  private Set<ListenEndpoint> listeners(Plan plan, View view) {
+    var listeners = new HashSet<ListenEndpoint>();
+    for (var address : settings.addresses()) {
+      if (plan.hasAddress(address)) {
+        listeners.add(
+            new ListenEndpoint(
+                new InetSocketAddress(address.toInetAddress(), ResolvConfReader.PORT), false));
+      }
     }
+    var grant = view.nodeGrant(plan.self());
+    if (grant != null && settings.externalPort() != 0) {
+      var open =
+          settings.externalAddresses().isEmpty() && grant.isConnector()
+              ? gateways(plan, grant)
+              : settings.externalAddresses();
+      open.forEach(address ->
+          listeners.add(
+              new ListenEndpoint(
+                  new InetSocketAddress(address.toInetAddress(), settings.externalPort()), true)));
+    }
+    return listeners;
+  }
 
-    private void onCondition(DnsServer watched, DnsServer.Status condition) {
-        statusRegistry.heartbeats().beat(COMPONENT);
-        monitor.setListening(
-                condition.bindErrors().keySet().stream().allMatch(ListenEndpoint::external));
-        statusRegistry.publish(
-                new DnsServerState.Running(
-                        watched,
-                        settings.server().resolve().zones().domain(),
-                        condition,
-                        monitor::check));
-        statusRegistry
-                .problems()
-                .set(
-                        COMPONENT,
-                        Problem.join(
-                                condition.bindErrors().entrySet().stream()
-                                        .map(listener ->
-                                                Problem.error(
-                                                        "the DNS server cannot listen on %s (%s)"
-                                                                .formatted(
-                                                                        ResolvConfReader.text(
-                                                                                listener.getKey()
-                                                                                        .address()),
-                                                                        listener.getValue()),
-                                                        "free that port, or set selvedge.node.dns.%s"
-                                                                .formatted(
-                                                                        listener.getKey().external()
-                                                                                ? "global"
-                                                                                : "enabled = off")))
-                                        .sorted()
-                                        .toList()));
-        var loops =
-                condition.upstreams().entrySet().stream()
-                        .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
-                        .map(each ->
-                                Problem.warning(
-                                        "the upstream DNS server %s forwards queries back to this node"
-                                                .formatted(ResolvConfReader.text(each.getKey())),
-                                        "configure a different upstream in selvedge.node.dns.forwards"));
-        var outages = condition.failingZones().entrySet().stream().map(DnsController::outage);
-        statusRegistry
-                .problems()
-                .set(
-                        UPSTREAM_WARNING,
-                        Problem.join(Stream.concat(loops, outages).sorted().toList()));
-    }
+  private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
+    return grant.podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList();
+  }
 
-    private static Problem outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
-        if (zone.getValue().isEmpty()) {
-            return Problem.warning(
-                    "pods cannot resolve external names, because there is no upstream DNS server",
-                    "add a nameserver to the host's resolv.conf, or set the Fabric's dns.upstreamServers");
-        }
-        boolean root = zone.getKey().equals(DomainName.ROOT);
-        return Problem.warning(
-                "pods cannot resolve %s unless they are cached, because no upstream DNS server answers (%s)"
-                        .formatted(
-                                root ? "external names" : "names in " + zone.getKey(),
-                                Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
-                "check these servers and the path to them, or change %s"
-                        .formatted(
-                                root
-                                        ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
-                                        : "the stub domain"));
-    }
+  private void onCondition(DnsServer watched, DnsServer.Status condition) {
+    statusRegistry.heartbeats().beat(COMPONENT);
+    monitor.setListening(
+        condition.bindErrors().keySet().stream().allMatch(ListenEndpoint::external));
+    statusRegistry.publish(
+        new DnsServerState.Running(
+            watched, settings.server().resolve().zones().domain(), condition, monitor::check));
+    statusRegistry
+        .problems()
+        .set(
+            COMPONENT,
+            Problem.join(
+                condition.bindErrors().entrySet().stream()
+                    .map(listener ->
+                        Problem.error(
+                            "the DNS server cannot listen on %s (%s)"
+                                .formatted(
+                                    ResolvConfReader.text(listener.getKey().address()),
+                                    listener.getValue()),
+                            "free that port, or set selvedge.node.dns.%s"
+                                .formatted(
+                                    listener.getKey().external() ? "global" : "enabled = off")))
+                    .sorted()
+                    .toList()));
+    var loops =
+        condition.upstreams().entrySet().stream()
+            .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
+            .map(each ->
+                Problem.warning(
+                    "the upstream DNS server %s forwards queries back to this node"
+                        .formatted(ResolvConfReader.text(each.getKey())),
+                    "configure a different upstream in selvedge.node.dns.forwards"));
+    var outages = condition.failingZones().entrySet().stream().map(DnsController::outage);
+    statusRegistry
+        .problems()
+        .set(UPSTREAM_WARNING, Problem.join(Stream.concat(loops, outages).sorted().toList()));
+  }
 
-    @Override
-    public synchronized void close() {
-        closed = true;
-        fallback.close();
-        if (server != null) {
-            server.close();
-        }
-        monitor.close();
+  private static Problem outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
+    if (zone.getValue().isEmpty()) {
+      return Problem.warning(
+          "pods cannot resolve external names, because there is no upstream DNS server",
+          "add a nameserver to the host's resolv.conf, or set the Fabric's dns.upstreamServers");
     }
+    boolean root = zone.getKey().equals(DomainName.ROOT);
+    return Problem.warning(
+        "pods cannot resolve %s unless they are cached, because no upstream DNS server answers (%s)"
+            .formatted(
+                root ? "external names" : "names in " + zone.getKey(),
+                Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
+        "check these servers and the path to them, or change %s"
+            .formatted(
+                root
+                    ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
+                    : "the stub domain"));
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    fallback.close();
+    if (server != null) {
+      server.close();
+    }
+    monitor.close();
+  }
 }

@@ -27,216 +27,210 @@ import org.slf4j.LoggerFactory;
  * unchanged and the queries are answered. Thread-safe.
  */
 public final class PodDnsMonitor implements AutoCloseable {
-    /** The component name of the fault that is raised while pods get no DNS answers. */
-    static final String PATH_FAULT = "pod-dns";
+  /** The component name of the fault that is raised while pods get no DNS answers. */
+  static final String PATH_FAULT = "pod-dns";
 
-    static final String RULES_FAULT = "dns-rules";
+  static final String RULES_FAULT = "dns-rules";
 
-    private static final Logger LOG = LoggerFactory.getLogger(PodDnsMonitor.class);
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+  private static final Logger LOG = LoggerFactory.getLogger(PodDnsMonitor.class);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
-    /**
-     * The timeout of a query whose failure raises the fault. It equals that of a pod's resolver, so
-     * that slow answers on an overloaded host are not a fault.
-     */
-    private static final Duration LAST_QUERY_TIMEOUT = Duration.ofSeconds(5);
+  /**
+   * The timeout of a query whose failure raises the fault. It equals that of a pod's resolver, so
+   * that slow answers on an overloaded host are not a fault.
+   */
+  private static final Duration LAST_QUERY_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final long INTERVAL_MILLIS = 10_000;
+  private static final long INTERVAL_MILLIS = 10_000;
 
-    /**
-     * The number of probes of which one includes TCP while the host's network does not change. A
-     * query over TCP costs three times as much CPU time as one over UDP.
-     */
-    private static final int TCP_EVERY = 6;
+  /**
+   * The number of probes of which one includes TCP while the host's network does not change. A
+   * query over TCP costs three times as much CPU time as one over UDP.
+   */
+  private static final int TCP_EVERY = 6;
 
-    private static final long RETRY_MILLIS = 1_000;
-    private static final long DIAGNOSIS_INTERVAL_MILLIS = 20_000;
+  private static final long RETRY_MILLIS = 1_000;
+  private static final long DIAGNOSIS_INTERVAL_MILLIS = 20_000;
 
-    /** The minimum time between two passes, which limits the repair rate. */
-    private static final long MIN_PAUSE_MILLIS = 500;
+  /** The minimum time between two passes, which limits the repair rate. */
+  private static final long MIN_PAUSE_MILLIS = 500;
 
-    /** The number of consecutive failures that raise the fault. A busy host can lose one query. */
-    private static final int FAILURE_THRESHOLD = 3;
+  /** The number of consecutive failures that raise the fault. A busy host can lose one query. */
+  private static final int FAILURE_THRESHOLD = 3;
 
-    private final DnsNatTable table;
-    private final PodDnsProbe probe;
-    private final ActiveProblems problems;
-    private final LongSupplier hostChanges;
-    private final Duration probeTimeout;
-    private final Duration lastProbeTimeout;
-    private final Semaphore wakeUps = new Semaphore(0);
-    private final AtomicBoolean tableChanged = new AtomicBoolean();
-    private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
-    private volatile @Nullable PodDnsAddresses desired;
-    private volatile boolean listening;
+  private final DnsNatTable table;
+  private final PodDnsProbe probe;
+  private final ActiveProblems problems;
+  private final LongSupplier hostChanges;
+  private final Duration probeTimeout;
+  private final Duration lastProbeTimeout;
+  private final Semaphore wakeUps = new Semaphore(0);
+  private final AtomicBoolean tableChanged = new AtomicBoolean();
+  private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
+  private volatile @Nullable PodDnsAddresses desired;
+  private volatile boolean listening;
 
-    // Only the worker uses these fields.
-    private int failures;
-    private int probes;
-    private List<Object> probedState = List.of();
-    private long probeDue = Long.MIN_VALUE;
-    private long diagnosisDue = Long.MIN_VALUE;
+  // Only the worker uses these fields.
+  private int failures;
+  private int probes;
+  private List<Object> probedState = List.of();
+  private long probeDue = Long.MIN_VALUE;
+  private long diagnosisDue = Long.MIN_VALUE;
 
-    /**
-     * Creates a monitor that starts with the first path.
-     *
-     * @param hostChanges a counter of the changes to the host's network and to foreign firewall
-     *     rules
-     */
-    public PodDnsMonitor(
-            CommandRunner host,
-            ProbePodNamespace pod,
-            ActiveProblems problems,
-            LongSupplier hostChanges) {
-        this(host, pod, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
+  /**
+   * Creates a monitor that starts with the first path.
+   *
+   * @param hostChanges a counter of the changes to the host's network and to foreign firewall rules
+   */
+  public PodDnsMonitor(
+      CommandRunner host,
+      ProbePodNamespace pod,
+      ActiveProblems problems,
+      LongSupplier hostChanges) {
+    this(host, pod, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
+  }
+
+  PodDnsMonitor(
+      CommandRunner host,
+      ProbePodNamespace pod,
+      ActiveProblems problems,
+      LongSupplier hostChanges,
+      Duration probeTimeout,
+      Duration lastProbeTimeout) {
+    this.probeTimeout = probeTimeout;
+    this.lastProbeTimeout = lastProbeTimeout;
+    this.hostChanges = hostChanges;
+    this.table = new DnsNatTable(host);
+    this.probe = new PodDnsProbe(host, pod);
+    this.problems = problems;
+  }
+
+  /** Sets the desired path. The first call starts the monitor. */
+  synchronized void update(PodDnsAddresses path) {
+    var previous = desired;
+    desired = path;
+    if (previous == null) {
+      worker.start();
+    } else if (!path.equals(previous)) {
+      wakeUps.release();
     }
+  }
 
-    PodDnsMonitor(
-            CommandRunner host,
-            ProbePodNamespace pod,
-            ActiveProblems problems,
-            LongSupplier hostChanges,
-            Duration probeTimeout,
-            Duration lastProbeTimeout) {
-        this.probeTimeout = probeTimeout;
-        this.lastProbeTimeout = lastProbeTimeout;
-        this.hostChanges = hostChanges;
-        this.table = new DnsNatTable(host);
-        this.probe = new PodDnsProbe(host, pod);
-        this.problems = problems;
+  /** Sets whether the server listens on all of its pod addresses. Only then is it probed. */
+  void setListening(boolean now) {
+    listening = now;
+  }
+
+  /** Verifies the NAT rules soon, because another program may have changed them. */
+  public void onTableChange() {
+    if (!tableChanged.getAndSet(true)) {
+      wakeUps.release();
     }
+  }
 
-    /** Sets the desired path. The first call starts the monitor. */
-    synchronized void update(PodDnsAddresses path) {
-        var previous = desired;
-        desired = path;
-        if (previous == null) {
-            worker.start();
-        } else if (!path.equals(previous)) {
-            wakeUps.release();
-        }
-    }
+  /**
+   * Sends queries from the probe pod now. Returns the reason why pods get no answers, or null if
+   * the queries are answered or cannot be sent.
+   */
+  @Nullable String check() {
+    var path = desired;
+    var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT, true);
+    return failure == null ? null : problems.faults().getOrDefault(PATH_FAULT, failure.summary());
+  }
 
-    /** Sets whether the server listens on all of its pod addresses. Only then is it probed. */
-    void setListening(boolean now) {
-        listening = now;
-    }
-
-    /** Verifies the NAT rules soon, because another program may have changed them. */
-    public void onTableChange() {
-        if (!tableChanged.getAndSet(true)) {
-            wakeUps.release();
-        }
-    }
-
-    /**
-     * Sends queries from the probe pod now. Returns the reason why pods get no answers, or null if
-     * the queries are answered or cannot be sent.
-     */
-    @Nullable String check() {
+  private void run() {
+    try {
+      while (!Thread.currentThread().isInterrupted()) {
         var path = desired;
-        var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT, true);
-        return failure == null
-                ? null
-                : problems.faults().getOrDefault(PATH_FAULT, failure.summary());
-    }
-
-    private void run() {
-        try {
-            while (!Thread.currentThread().isInterrupted()) {
-                var path = desired;
-                if (path != null) {
-                    applyRules(path);
-                    probeIfDue(path);
-                }
-                long pauseUntil = now() + MIN_PAUSE_MILLIS;
-                var _ =
-                        wakeUps.tryAcquire(
-                                Math.max(probeDue, pauseUntil) - now(), TimeUnit.MILLISECONDS);
-                if (now() < pauseUntil) {
-                    Thread.sleep(Duration.ofMillis(pauseUntil - now()));
-                }
-                var _ = wakeUps.drainPermits();
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+        if (path != null) {
+          applyRules(path);
+          probeIfDue(path);
         }
-    }
-
-    private void applyRules(PodDnsAddresses path) {
-        try {
-            table.apply(path, tableChanged.getAndSet(false));
-            problems.clear(RULES_FAULT);
-        } catch (IOException failed) {
-            raise(
-                    RULES_FAULT,
-                    Problem.error("failed to apply the NAT rules for DNS: " + failed.getMessage()));
+        long pauseUntil = now() + MIN_PAUSE_MILLIS;
+        var _ = wakeUps.tryAcquire(Math.max(probeDue, pauseUntil) - now(), TimeUnit.MILLISECONDS);
+        if (now() < pauseUntil) {
+          Thread.sleep(Duration.ofMillis(pauseUntil - now()));
         }
+        var _ = wakeUps.drainPermits();
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
     }
+  }
 
-    private void probeIfDue(PodDnsAddresses path) {
-        if (now() < probeDue) {
-            return;
-        }
-        var timeout = failures + 1 < FAILURE_THRESHOLD ? probeTimeout : lastProbeTimeout;
-        var failure = listening ? firstFailure(path, timeout, isTcpDue(path)) : null;
-        failures = failure == null ? 0 : failures + 1;
-        if (failure == null) {
-            problems.clear(PATH_FAULT);
-            diagnosisDue = Long.MIN_VALUE;
-        } else if (failures >= FAILURE_THRESHOLD && now() >= diagnosisDue) {
-            diagnosisDue = now() + DIAGNOSIS_INTERVAL_MILLIS;
-            raise(PATH_FAULT, diagnose(path, failure));
-        }
-        probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
+  private void applyRules(PodDnsAddresses path) {
+    try {
+      table.apply(path, tableChanged.getAndSet(false));
+      problems.clear(RULES_FAULT);
+    } catch (IOException failed) {
+      raise(
+          RULES_FAULT,
+          Problem.error("failed to apply the NAT rules for DNS: " + failed.getMessage()));
     }
+  }
 
-    /** Returns whether a probe must include TCP. Changes of iptables-legacy cause no events. */
-    private boolean isTcpDue(PodDnsAddresses path) {
-        var before = probedState;
-        probedState = List.of(path, hostChanges.getAsLong());
-        return probes++ % TCP_EVERY == 0
-                || failures > 0
-                || !probedState.equals(before)
-                || LegacyIptables.hasTables(false)
-                || LegacyIptables.hasTables(true);
+  private void probeIfDue(PodDnsAddresses path) {
+    if (now() < probeDue) {
+      return;
     }
+    var timeout = failures + 1 < FAILURE_THRESHOLD ? probeTimeout : lastProbeTimeout;
+    var failure = listening ? firstFailure(path, timeout, isTcpDue(path)) : null;
+    failures = failure == null ? 0 : failures + 1;
+    if (failure == null) {
+      problems.clear(PATH_FAULT);
+      diagnosisDue = Long.MIN_VALUE;
+    } else if (failures >= FAILURE_THRESHOLD && now() >= diagnosisDue) {
+      diagnosisDue = now() + DIAGNOSIS_INTERVAL_MILLIS;
+      raise(PATH_FAULT, diagnose(path, failure));
+    }
+    probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
+  }
 
-    private PodDnsProbe.@Nullable Failure firstFailure(
-            PodDnsAddresses path, Duration timeout, boolean tcp) {
-        try {
-            return probe.firstFailure(path, timeout, tcp);
-        } catch (IOException noProbePod) {
-            // The reconciler recreates the probe pod, and reports a fault if that fails.
-            LOG.debug("failed to send DNS queries from the probe pod", noProbePod);
-            return null;
-        }
-    }
+  /** Returns whether a probe must include TCP. Changes of iptables-legacy cause no events. */
+  private boolean isTcpDue(PodDnsAddresses path) {
+    var before = probedState;
+    probedState = List.of(path, hostChanges.getAsLong());
+    return probes++ % TCP_EVERY == 0
+        || failures > 0
+        || !probedState.equals(before)
+        || LegacyIptables.hasTables(false)
+        || LegacyIptables.hasTables(true);
+  }
 
-    private Problem diagnose(PodDnsAddresses path, PodDnsProbe.Failure failure) {
-        try {
-            return probe.diagnose(path, failure);
-        } catch (IOException | RuntimeException failed) {
-            return Problem.error(
-                    "%s; failed to find the cause: %s"
-                            .formatted(failure.summary(), failed.getMessage()));
-        }
+  private PodDnsProbe.@Nullable Failure firstFailure(
+      PodDnsAddresses path, Duration timeout, boolean tcp) {
+    try {
+      return probe.firstFailure(path, timeout, tcp);
+    } catch (IOException noProbePod) {
+      // The reconciler recreates the probe pod, and reports a fault if that fails.
+      LOG.debug("failed to send DNS queries from the probe pod", noProbePod);
+      return null;
     }
+  }
 
-    /** Raises a fault, unless closing the monitor has interrupted the failed operation. */
-    private void raise(String code, Problem fault) {
-        if (!Thread.currentThread().isInterrupted()) {
-            problems.set(code, fault);
-        }
+  private Problem diagnose(PodDnsAddresses path, PodDnsProbe.Failure failure) {
+    try {
+      return probe.diagnose(path, failure);
+    } catch (IOException | RuntimeException failed) {
+      return Problem.error(
+          "%s; failed to find the cause: %s".formatted(failure.summary(), failed.getMessage()));
     }
+  }
 
-    private static long now() {
-        return MonotonicClock.nowMillis();
+  /** Raises a fault, unless closing the monitor has interrupted the failed operation. */
+  private void raise(String code, Problem fault) {
+    if (!Thread.currentThread().isInterrupted()) {
+      problems.set(code, fault);
     }
+  }
 
-    /** Stops the monitor. The NAT rules stay installed. */
-    @Override
-    public void close() {
-        worker.interrupt();
-    }
+  private static long now() {
+    return MonotonicClock.nowMillis();
+  }
+
+  /** Stops the monitor. The NAT rules stay installed. */
+  @Override
+  public void close() {
+    worker.interrupt();
+  }
 }

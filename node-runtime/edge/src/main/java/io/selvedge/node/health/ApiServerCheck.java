@@ -20,47 +20,47 @@ import org.jspecify.annotations.Nullable;
  * connections of edge pods. The check does nothing on other nodes.
  */
 final class ApiServerCheck implements HostCheck {
-    private static final long INTERVAL_MILLIS = 15_000;
-    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+  private static final long INTERVAL_MILLIS = 15_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-    @Override
-    public Object inputs(Plan plan) {
-        return plan.cloud().hosts().apiRelay();
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    return plan.cloud().hosts().apiRelay();
+  }
 
-    @Override
-    public long intervalMillis() {
-        return INTERVAL_MILLIS;
-    }
+  @Override
+  public long intervalMillis() {
+    return INTERVAL_MILLIS;
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) {
-        var relay = plan.cloud().hosts().apiRelay();
-        return check(relay.servers(), relay.gateways());
-    }
+  @Override
+  public @Nullable Problem run(Plan plan) {
+    var relay = plan.cloud().hosts().apiRelay();
+    return check(relay.servers(), relay.gateways());
+  }
 
-    /**
-     * Returns the warning about the unreachable API servers, or null if there are none.
-     *
-     * @param gateways the addresses at which the node relays; other IP families are not checked
-     */
-    static @Nullable Problem check(Map<IpAddress, Integer> servers, List<IpAddress> gateways) {
-        var failures = new ArrayList<String>();
-        servers.forEach((address, port) -> {
-            if (gateways.stream().anyMatch(address::hasFamilyOf)) {
-                try (var socket = new Socket(Proxy.NO_PROXY)) {
-                    var host = InetAddress.getByAddress(address.bytes().toArray());
-                    socket.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MILLIS);
-                } catch (IOException failed) {
-                    failures.add("%s port %d (%s)".formatted(address, port, failed.getMessage()));
-                }
-            }
-        });
-        return failures.isEmpty()
-                ? null
-                : Problem.warning(
-                        "this connector cannot reach the API server at %s, so connections from edge pods to kubernetes.default fail"
-                                .formatted(String.join(", ", failures)),
-                        "allow these connections, or correct the API server's --advertise-address");
-    }
+  /**
+   * Returns the warning about the unreachable API servers, or null if there are none.
+   *
+   * @param gateways the addresses at which the node relays; other IP families are not checked
+   */
+  static @Nullable Problem check(Map<IpAddress, Integer> servers, List<IpAddress> gateways) {
+    var failures = new ArrayList<String>();
+    servers.forEach((address, port) -> {
+      if (gateways.stream().anyMatch(address::hasFamilyOf)) {
+        try (var socket = new Socket(Proxy.NO_PROXY)) {
+          var host = InetAddress.getByAddress(address.bytes().toArray());
+          socket.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MILLIS);
+        } catch (IOException failed) {
+          failures.add("%s port %d (%s)".formatted(address, port, failed.getMessage()));
+        }
+      }
+    });
+    return failures.isEmpty()
+        ? null
+        : Problem.warning(
+            "this connector cannot reach the API server at %s, so connections from edge pods to kubernetes.default fail"
+                .formatted(String.join(", ", failures)),
+            "allow these connections, or correct the API server's --advertise-address");
+  }
 }

@@ -10,24 +10,24 @@ import org.jspecify.annotations.Nullable;
 
 /** Warns before the fabric outgrows a connector or another cloud node. */
 record CapacityCheck(StatusRegistry status) implements HostCheck {
-    @Override
-    public Object inputs(Plan plan) {
-        return true;
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    return true;
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) {
-        var capacity = Capacity.of(status);
-        return capacity == null ? null : capacity.warning();
-    }
+  @Override
+  public @Nullable Problem run(Plan plan) {
+    var capacity = Capacity.of(status);
+    return capacity == null ? null : capacity.warning();
+  }
 
-    @Override
-    public long intervalMillis() {
-        return 30_000;
-    }
+  @Override
+  public long intervalMillis() {
+    return 30_000;
+  }
 
-    @Override
-    public boolean needsConfirmation() {
-        return false;
-    }
+  @Override
+  public boolean needsConfirmation() {
+    return false;
+  }
 }

@@ -18,26 +18,26 @@ import org.jspecify.annotations.Nullable;
  */
 record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCheck {
 
-    @Override
-    public Object inputs(Plan plan) {
-        var gateways = plan.cloud().gateways();
-        return gateways.isEmpty() ? gateways : List.of(gateways, network.getAsLong());
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    var gateways = plan.cloud().gateways();
+    return gateways.isEmpty() ? gateways : List.of(gateways, network.getAsLong());
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) throws IOException {
-        var own = HostNetworkSettings.OWN_DEVICE_WITH_CALICO;
-        for (var address : plan.cloud().gateways()) {
-            if (plan.ip().containsKey(new IpResource.Address(address, own).key())
-                    && host.run("", "ip", "-brief", "address", "show", "up", "to", "" + address)
-                            .lines()
-                            .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {
-                return Problem.error(
-                        "Calico's tunnel address %s is missing from this host, or its device (vxlan.calico or tunl0) is down, so the pods of other cloud nodes are unreachable"
-                                .formatted(address),
-                        "check that calico-node (Felix) runs on this node");
-            }
-        }
-        return null;
+  @Override
+  public @Nullable Problem run(Plan plan) throws IOException {
+    var own = HostNetworkSettings.OWN_DEVICE_WITH_CALICO;
+    for (var address : plan.cloud().gateways()) {
+      if (plan.ip().containsKey(new IpResource.Address(address, own).key())
+          && host.run("", "ip", "-brief", "address", "show", "up", "to", "" + address)
+              .lines()
+              .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {
+        return Problem.error(
+            "Calico's tunnel address %s is missing from this host, or its device (vxlan.calico or tunl0) is down, so the pods of other cloud nodes are unreachable"
+                .formatted(address),
+            "check that calico-node (Felix) runs on this node");
+      }
     }
+    return null;
+  }
 }

@@ -25,61 +25,56 @@ import org.jspecify.annotations.Nullable;
  * @param runtimes the sockets on which a runtime may listen
  */
 record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements HostCheck {
-    @Override
-    public Object inputs(Plan plan) {
-        // A runtime reads its configuration when it starts, and then creates its socket again.
-        return Stream.concat(
-                        Stream.of(
-                                settings.cniConfDir(),
-                                Objects.requireNonNullElse(
-                                        settings.services().cniBinDir(), settings.cniConfDir())),
-                        runtimes.stream())
-                .map(each -> each.toFile().lastModified())
-                .toList();
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    // A runtime reads its configuration when it starts, and then creates its socket again.
+    return Stream.concat(
+            Stream.of(
+                settings.cniConfDir(),
+                Objects.requireNonNullElse(settings.services().cniBinDir(), settings.cniConfDir())),
+            runtimes.stream())
+        .map(each -> each.toFile().lastModified())
+        .toList();
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) throws IOException {
-        var conflist = settings.cniConfDir().resolve(CniDriver.FILE);
-        var runtime =
-                plan.cni().isEmpty() || !Files.exists(conflist)
-                        ? null
-                        : RuntimeCniStatus.read(runtimes);
-        if (runtime == null) {
-            return null;
-        }
-        var root = settings.hostRoot();
-        var fix =
-                settings.all().getBoolean("cni.detect")
-                        ? "restart this node's Selvedge pod, or set the Helm values cni.confDir and cni.binDir to the runtime's directories"
-                        : "install the standard plugins, and set cni.conf-dir and cni.bin-dir to the runtime's directories";
-        if (runtime.confDir() != null
-                && !isSame(under(root, runtime.confDir()), settings.cniConfDir())) {
-            return Problem.error(
-                    "the container runtime reads its CNI configuration from %s, which lacks %s"
-                            .formatted(runtime.confDir(), CniDriver.FILE),
-                    fix);
-        }
-        var missing =
-                CniDriver.requiredPlugins(settings.cniConfDir()).stream()
-                        .filter(plugin ->
-                                runtime.binDirs().stream()
-                                        .noneMatch(each ->
-                                                Files.exists(
-                                                        under(root, each).resolve(plugin),
-                                                        LinkOption.NOFOLLOW_LINKS)))
-                        .toList();
-        if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
-            return Problem.error(
-                    "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing"
-                            .formatted(runtime.binDirs(), missing),
-                    "install them there, or %s".formatted(fix));
-        }
-        return runtime.problem() == null
-                ? null
-                : Problem.error(
-                        "the container runtime has no pod network (%s)"
-                                .formatted(runtime.problem()),
-                        fix);
+  @Override
+  public @Nullable Problem run(Plan plan) throws IOException {
+    var conflist = settings.cniConfDir().resolve(CniDriver.FILE);
+    var runtime =
+        plan.cni().isEmpty() || !Files.exists(conflist) ? null : RuntimeCniStatus.read(runtimes);
+    if (runtime == null) {
+      return null;
     }
+    var root = settings.hostRoot();
+    var fix =
+        settings.all().getBoolean("cni.detect")
+            ? "restart this node's Selvedge pod, or set the Helm values cni.confDir and cni.binDir"
+                + " to the runtime's directories"
+            : "install the standard plugins, and set cni.conf-dir and cni.bin-dir to the runtime's"
+                + " directories";
+    if (runtime.confDir() != null
+        && !isSame(under(root, runtime.confDir()), settings.cniConfDir())) {
+      return Problem.error(
+          "the container runtime reads its CNI configuration from %s, which lacks %s"
+              .formatted(runtime.confDir(), CniDriver.FILE),
+          fix);
+    }
+    var missing =
+        CniDriver.requiredPlugins(settings.cniConfDir()).stream()
+            .filter(plugin ->
+                runtime.binDirs().stream()
+                    .noneMatch(each ->
+                        Files.exists(under(root, each).resolve(plugin), LinkOption.NOFOLLOW_LINKS)))
+            .toList();
+    if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
+      return Problem.error(
+          "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing"
+              .formatted(runtime.binDirs(), missing),
+          "install them there, or %s".formatted(fix));
+    }
+    return runtime.problem() == null
+        ? null
+        : Problem.error(
+            "the container runtime has no pod network (%s)".formatted(runtime.problem()), fix);
+  }
 }

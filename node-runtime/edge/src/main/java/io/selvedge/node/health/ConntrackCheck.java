@@ -14,51 +14,51 @@ import org.slf4j.LoggerFactory;
 
 /** Reports a full conntrack table, and tunes the table where Selvedge replaces kube-proxy. */
 final class ConntrackCheck implements HostCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(ConntrackCheck.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ConntrackCheck.class);
 
-    private final boolean proxiesServices;
-    private final Supplier<@Nullable ConntrackUsage> usage;
-    private volatile boolean reported;
+  private final boolean proxiesServices;
+  private final Supplier<@Nullable ConntrackUsage> usage;
+  private volatile boolean reported;
 
-    ConntrackCheck(boolean proxiesServices, Supplier<@Nullable ConntrackUsage> usage) {
-        this.usage = usage;
-        this.proxiesServices = proxiesServices;
+  ConntrackCheck(boolean proxiesServices, Supplier<@Nullable ConntrackUsage> usage) {
+    this.usage = usage;
+    this.proxiesServices = proxiesServices;
+  }
+
+  @Override
+  public Object inputs(Plan plan) {
+    return List.of(plan.cni().isEmpty(), isFull(usage.get()));
+  }
+
+  /** A reported table must become emptier than the threshold, so that the fault does not flap. */
+  private boolean isFull(@Nullable ConntrackUsage table) {
+    return table != null && table.exceeds(reported ? 80 : 90);
+  }
+
+  @Override
+  public @Nullable Problem run(Plan plan) {
+    try {
+      if (proxiesServices && !plan.cni().isEmpty()) {
+        ConntrackUsage.tune();
+      }
+    } catch (IOException failed) {
+      LOG.warn("failed to tune connection tracking: {}", failed.toString());
     }
+    var table = usage.get();
+    reported = isFull(table);
+    return table == null || !reported
+        ? null
+        : Problem.error(
+            "the conntrack table is %s (the limit is %d entries), so new connections %s dropped"
+                .formatted(
+                    table.exceeds(99) ? "full" : "nearly full",
+                    table.limit(),
+                    table.exceeds(99) ? "are" : "may be"),
+            "find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max");
+  }
 
-    @Override
-    public Object inputs(Plan plan) {
-        return List.of(plan.cni().isEmpty(), isFull(usage.get()));
-    }
-
-    /** A reported table must become emptier than the threshold, so that the fault does not flap. */
-    private boolean isFull(@Nullable ConntrackUsage table) {
-        return table != null && table.exceeds(reported ? 80 : 90);
-    }
-
-    @Override
-    public @Nullable Problem run(Plan plan) {
-        try {
-            if (proxiesServices && !plan.cni().isEmpty()) {
-                ConntrackUsage.tune();
-            }
-        } catch (IOException failed) {
-            LOG.warn("failed to tune connection tracking: {}", failed.toString());
-        }
-        var table = usage.get();
-        reported = isFull(table);
-        return table == null || !reported
-                ? null
-                : Problem.error(
-                        "the conntrack table is %s (the limit is %d entries), so new connections %s dropped"
-                                .formatted(
-                                        table.exceeds(99) ? "full" : "nearly full",
-                                        table.limit(),
-                                        table.exceeds(99) ? "are" : "may be"),
-                        "find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max");
-    }
-
-    @Override
-    public boolean needsConfirmation() {
-        return false;
-    }
+  @Override
+  public boolean needsConfirmation() {
+    return false;
+  }
 }

@@ -22,90 +22,87 @@ import java.util.Set;
  * log. Not thread-safe.
  */
 final class HealthChangeDetector {
-    private final HealthDebouncer node = new HealthDebouncer(true);
-    private final Map<Subject, HealthDebouncer> tunnels = new HashMap<>();
-    private boolean firstRound = true;
+  private final HealthDebouncer node = new HealthDebouncer(true);
+  private final Map<Subject, HealthDebouncer> tunnels = new HashMap<>();
+  private boolean firstRound = true;
 
-    /**
-     * Records the results of one evaluation, and returns the changes to report.
-     *
-     * @param probed the peers whose health is reported; the state of the others' tunnels already
-     *     shows that they are offline
-     * @param healths the health of each tunnel, by peer name
-     * @param now the time in milliseconds on a monotonic clock
-     */
-    List<NodeInput.HealthChanged> observe(
-            ActivePeers.Round round,
-            Set<Subject> probed,
-            Map<String, PeerHealth> healths,
-            LocalNodeHealth own,
-            long now) {
-        var changes = new ArrayList<NodeInput.HealthChanged>();
-        round.removed().forEach(peer -> tunnels.remove(peer.peer()));
-        for (var peer : round.examined().values()) {
-            var health = healths.get(peer.name());
-            if (health != null && health.isIdleSpare()) {
-                tunnels.remove(peer.peer());
-                continue;
-            }
-            var debouncer =
-                    tunnels.computeIfAbsent(peer.peer(), _ -> new HealthDebouncer(firstRound));
-            // A tunnel that has not been probed yet is unknown and has no fault.
-            if (health != null
-                    && probed.contains(peer.peer())
-                    && (health.health() != PathHealth.UNKNOWN || health.fault() != null)) {
-                for (var change : debouncer.observe(observation(health), now)) {
-                    changes.add(new NodeInput.HealthChanged(peer.peer(), change));
-                }
-            }
+  /**
+   * Records the results of one evaluation, and returns the changes to report.
+   *
+   * @param probed the peers whose health is reported; the state of the others' tunnels already
+   *     shows that they are offline
+   * @param healths the health of each tunnel, by peer name
+   * @param now the time in milliseconds on a monotonic clock
+   */
+  List<NodeInput.HealthChanged> observe(
+      ActivePeers.Round round,
+      Set<Subject> probed,
+      Map<String, PeerHealth> healths,
+      LocalNodeHealth own,
+      long now) {
+    var changes = new ArrayList<NodeInput.HealthChanged>();
+    round.removed().forEach(peer -> tunnels.remove(peer.peer()));
+    for (var peer : round.examined().values()) {
+      var health = healths.get(peer.name());
+      if (health != null && health.isIdleSpare()) {
+        tunnels.remove(peer.peer());
+        continue;
+      }
+      var debouncer = tunnels.computeIfAbsent(peer.peer(), _ -> new HealthDebouncer(firstRound));
+      // A tunnel that has not been probed yet is unknown and has no fault.
+      if (health != null
+          && probed.contains(peer.peer())
+          && (health.health() != PathHealth.UNKNOWN || health.fault() != null)) {
+        for (var change : debouncer.observe(observation(health), now)) {
+          changes.add(new NodeInput.HealthChanged(peer.peer(), change));
         }
-        firstRound = false;
-        if (own.reason() != LocalNodeHealth.Reason.STARTING) {
-            for (var change : node.observe(observation(own), now)) {
-                changes.add(new NodeInput.HealthChanged(null, change));
-            }
-        }
-        return changes;
+      }
     }
+    firstRound = false;
+    if (own.reason() != LocalNodeHealth.Reason.STARTING) {
+      for (var change : node.observe(observation(own), now)) {
+        changes.add(new NodeInput.HealthChanged(null, change));
+      }
+    }
+    return changes;
+  }
 
-    /** Returns whether everything is healthy, and no recovery waits to be reported. */
-    boolean isSettled() {
-        return node.isSettled() && tunnels.values().stream().allMatch(HealthDebouncer::isSettled);
-    }
+  /** Returns whether everything is healthy, and no recovery waits to be reported. */
+  boolean isSettled() {
+    return node.isSettled() && tunnels.values().stream().allMatch(HealthDebouncer::isSettled);
+  }
 
-    private static HealthDebouncer.Observation observation(PeerHealth health) {
-        if (health.health() == PathHealth.HEALTHY) {
-            return HealthDebouncer.Observation.HEALTHY;
-        }
-        var fault = health.fault();
-        if (fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING)) {
-            return new HealthDebouncer.Observation(level(health.health()), null, "", true);
-        }
-        return new HealthDebouncer.Observation(
-                level(health.health()),
-                fault.problem().toLine(HealthChange.MAX_CAUSE_LENGTH),
-                List.of(fault.step(), key(fault.problem())),
-                !fault.step().isOnThisHost());
+  private static HealthDebouncer.Observation observation(PeerHealth health) {
+    if (health.health() == PathHealth.HEALTHY) {
+      return HealthDebouncer.Observation.HEALTHY;
     }
+    var fault = health.fault();
+    if (fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING)) {
+      return new HealthDebouncer.Observation(level(health.health()), null, "", true);
+    }
+    return new HealthDebouncer.Observation(
+        level(health.health()),
+        fault.problem().toLine(HealthChange.MAX_CAUSE_LENGTH),
+        List.of(fault.step(), key(fault.problem())),
+        !fault.step().isOnThisHost());
+  }
 
-    private static HealthDebouncer.Observation observation(LocalNodeHealth own) {
-        return own.health() == PathHealth.HEALTHY
-                ? HealthDebouncer.Observation.HEALTHY
-                : new HealthDebouncer.Observation(
-                        level(own.health()),
-                        own.summary(),
-                        List.of(
-                                own.reason(),
-                                own.problems().stream().map(HealthChangeDetector::key).toList()),
-                        own.reason() == LocalNodeHealth.Reason.ISOLATED);
-    }
+  private static HealthDebouncer.Observation observation(LocalNodeHealth own) {
+    return own.health() == PathHealth.HEALTHY
+        ? HealthDebouncer.Observation.HEALTHY
+        : new HealthDebouncer.Observation(
+            level(own.health()),
+            own.summary(),
+            List.of(own.reason(), own.problems().stream().map(HealthChangeDetector::key).toList()),
+            own.reason() == LocalNodeHealth.Reason.ISOLATED);
+  }
 
-    /** Identifies a cause without its message, which may contain counters. */
-    private static Problem key(Problem problem) {
-        return problem.withMessage("");
-    }
+  /** Identifies a cause without its message, which may contain counters. */
+  private static Problem key(Problem problem) {
+    return problem.withMessage("");
+  }
 
-    private static HealthChange.Level level(PathHealth health) {
-        return HealthChange.Level.valueOf(health.name());
-    }
+  private static HealthChange.Level level(PathHealth health) {
+    return HealthChange.Level.valueOf(health.name());
+  }
 }

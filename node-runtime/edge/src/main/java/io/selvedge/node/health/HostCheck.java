@@ -13,35 +13,35 @@ import org.jspecify.annotations.Nullable;
  */
 interface HostCheck {
 
-    /**
-     * The default interval between runs, which only covers changes that the kernel does not report.
-     */
-    long IDLE_INTERVAL_MILLIS = 300_000;
+  /**
+   * The default interval between runs, which only covers changes that the kernel does not report.
+   */
+  long IDLE_INTERVAL_MILLIS = 300_000;
 
-    /**
-     * Returns a value that changes whenever the result may have changed. It is called every second,
-     * possibly during a run, so it must be cheap.
-     */
-    Object inputs(Plan plan);
+  /**
+   * Returns a value that changes whenever the result may have changed. It is called every second,
+   * possibly during a run, so it must be cheap.
+   */
+  Object inputs(Plan plan);
 
-    /** Returns the fault or warning, or null if there is none. May block for several seconds. */
-    @Nullable Problem run(Plan plan) throws IOException;
+  /** Returns the fault or warning, or null if there is none. May block for several seconds. */
+  @Nullable Problem run(Plan plan) throws IOException;
 
-    /** Returns the maximum time between two runs, in milliseconds. */
-    default long intervalMillis() {
-        return IDLE_INTERVAL_MILLIS;
-    }
+  /** Returns the maximum time between two runs, in milliseconds. */
+  default long intervalMillis() {
+    return IDLE_INTERVAL_MILLIS;
+  }
 
-    /**
-     * Returns whether a fault is raised only if a second run finds a fault too. A single run may
-     * observe a change in progress, such as a firewall reload.
-     */
-    default boolean needsConfirmation() {
-        return true;
-    }
+  /**
+   * Returns whether a fault is raised only if a second run finds a fault too. A single run may
+   * observe a change in progress, such as a firewall reload.
+   */
+  default boolean needsConfirmation() {
+    return true;
+  }
 
-    /** Returns whether a deliberate firewall policy is a likely cause of the check's fault. */
-    default boolean mayBeIntended() {
-        return false;
-    }
+  /** Returns whether a deliberate firewall policy is a likely cause of the check's fault. */
+  default boolean mayBeIntended() {
+    return false;
+  }
 }

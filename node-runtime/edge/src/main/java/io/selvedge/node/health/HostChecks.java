@@ -29,125 +29,122 @@ import java.util.stream.Stream;
  */
 public final class HostChecks {
 
-    /** The delay before the first checks, which lets tunnel setup use the CPU first. */
-    private static final long STARTUP_MILLIS = 10_000;
+  /** The delay before the first checks, which lets tunnel setup use the CPU first. */
+  private static final long STARTUP_MILLIS = 10_000;
 
-    private static final long LEGACY_POLL_MILLIS = 10_000;
+  private static final long LEGACY_POLL_MILLIS = 10_000;
 
-    private final Dependencies deps;
+  private final Dependencies deps;
 
-    private final List<HostCheckRunner> runners = new ArrayList<>();
-    private final long firstRunAt = MonotonicClock.nowMillis() + STARTUP_MILLIS;
-    private final AtomicLong legacyChanges = new AtomicLong();
-    private volatile int legacyHash = "".hashCode();
-    private long legacyPolledAt = DiagnosisQueue.NEVER;
+  private final List<HostCheckRunner> runners = new ArrayList<>();
+  private final long firstRunAt = MonotonicClock.nowMillis() + STARTUP_MILLIS;
+  private final AtomicLong legacyChanges = new AtomicLong();
+  private volatile int legacyHash = "".hashCode();
+  private long legacyPolledAt = DiagnosisQueue.NEVER;
 
-    /**
-     * The dependencies of the checks.
-     *
-     * @param host runs programs on the node
-     * @param pod runs programs in the probe pod
-     * @param foreignRules a counter of the firewall and routing rule changes by other programs
-     * @param network a counter of the changes to devices, addresses, routes and sysctls
-     * @param portConnections a counter of the quota notifications of {@link NftBlockedPortRecorder}
-     */
-    public record Dependencies(
-            CommandRunner host,
-            CommandRunner pod,
-            LongSupplier foreignRules,
-            LongSupplier network,
-            LongSupplier portConnections,
-            HostPortRestorer hostPorts,
-            boolean edge,
-            NodeSettings settings,
-            StatusRegistry statusRegistry) {}
+  /**
+   * The dependencies of the checks.
+   *
+   * @param host runs programs on the node
+   * @param pod runs programs in the probe pod
+   * @param foreignRules a counter of the firewall and routing rule changes by other programs
+   * @param network a counter of the changes to devices, addresses, routes and sysctls
+   * @param portConnections a counter of the quota notifications of {@link NftBlockedPortRecorder}
+   */
+  public record Dependencies(
+      CommandRunner host,
+      CommandRunner pod,
+      LongSupplier foreignRules,
+      LongSupplier network,
+      LongSupplier portConnections,
+      HostPortRestorer hostPorts,
+      boolean edge,
+      NodeSettings settings,
+      StatusRegistry statusRegistry) {}
 
-    public HostChecks(Dependencies deps) {
-        this.deps = deps;
-        var status = deps.statusRegistry();
-        LongSupplier firewall = () -> deps.foreignRules().getAsLong() + legacyChanges.get();
+  public HostChecks(Dependencies deps) {
+    this.deps = deps;
+    var status = deps.statusRegistry();
+    LongSupplier firewall = () -> deps.foreignRules().getAsLong() + legacyChanges.get();
 
-        add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
-        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.problems()));
-        add(
-                "published-ports",
-                new PublishedPortCheck(
-                        deps.host(), firewall, deps.network(), deps.portConnections()));
-        add(
-                "replication",
-                new GossipFirewallCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
+    add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
+    add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.problems()));
+    add(
+        "published-ports",
+        new PublishedPortCheck(deps.host(), firewall, deps.network(), deps.portConnections()));
+    add(
+        "replication",
+        new GossipFirewallCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
 
-        add(
-                "remote-pods",
-                new RemoteClusterCheck(deps.host(), deps.pod(), firewall, deps.network()));
-        add("api-server", new ApiServerCheck());
-        add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
-        add(
-                LocalNodeHealth.EDGES_FAULT,
-                new CloudToEdgePathCheck(new SocketPinger(deps.host()), status, firewall));
-        add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
-        var settings = deps.settings();
-        var services = settings.services();
-        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
-        add("conntrack", new ConntrackCheck(services.enabled(), ConntrackUsage::read));
-        if (!deps.edge()) {
-            add("capacity", new CapacityCheck(status));
-        }
-        add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
-        // An administrator may accept the dependency on the cloud, but never an outdated copy.
-        boolean accepted = settings.disabledChecks().contains("multus");
-        add(
-                accepted ? "multus-copy" : "multus",
-                new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted));
-        add(
-                "pod-addresses",
-                new PodAddressCheck(
-                        leases,
-                        new HostLocalIpamLeases(leases, services.runtimes(), services.cniResults()),
-                        status));
+    add("remote-pods", new RemoteClusterCheck(deps.host(), deps.pod(), firewall, deps.network()));
+    add("api-server", new ApiServerCheck());
+    add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
+    add(
+        LocalNodeHealth.EDGES_FAULT,
+        new CloudToEdgePathCheck(new SocketPinger(deps.host()), status, firewall));
+    add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
+    var settings = deps.settings();
+    var services = settings.services();
+    var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
+    add("conntrack", new ConntrackCheck(services.enabled(), ConntrackUsage::read));
+    if (!deps.edge()) {
+      add("capacity", new CapacityCheck(status));
     }
+    add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
+    // An administrator may accept the dependency on the cloud, but never an outdated copy.
+    boolean accepted = settings.disabledChecks().contains("multus");
+    add(
+        accepted ? "multus-copy" : "multus",
+        new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted));
+    add(
+        "pod-addresses",
+        new PodAddressCheck(
+            leases,
+            new HostLocalIpamLeases(leases, services.runtimes(), services.cniResults()),
+            status));
+  }
 
-    private void add(String component, HostCheck check) {
-        if (!deps.settings().disabledChecks().contains(component)) {
-            runners.add(
-                    new HostCheckRunner(
-                            component,
-                            check,
-                            deps.statusRegistry().problems(),
-                            task -> Thread.ofVirtual().name("check-" + component).start(task),
-                            MonotonicClock::nowMillis));
-        }
+  private void add(String component, HostCheck check) {
+    if (!deps.settings().disabledChecks().contains(component)) {
+      runners.add(
+          new HostCheckRunner(
+              component,
+              check,
+              deps.statusRegistry().problems(),
+              task -> Thread.ofVirtual().name("check-" + component).start(task),
+              MonotonicClock::nowMillis));
     }
+  }
 
-    /** Starts the checks that are due for the applied plan. Does not block. */
-    void tick(Plan plan) {
-        long now = MonotonicClock.nowMillis();
-        if (now < firstRunAt) {
-            return;
-        }
-        if (now - legacyPolledAt >= LEGACY_POLL_MILLIS) {
-            legacyPolledAt = now;
-            Thread.ofVirtual().name("check-legacy").start(this::pollLegacyRules);
-        }
-        runners.forEach(runner -> runner.tick(plan));
+  /** Starts the checks that are due for the applied plan. Does not block. */
+  void tick(Plan plan) {
+    long now = MonotonicClock.nowMillis();
+    if (now < firstRunAt) {
+      return;
     }
+    if (now - legacyPolledAt >= LEGACY_POLL_MILLIS) {
+      legacyPolledAt = now;
+      Thread.ofVirtual().name("check-legacy").start(this::pollLegacyRules);
+    }
+    runners.forEach(runner -> runner.tick(plan));
+  }
 
-    /** Returns whether {@link #tick} can wait for the given time, unless the host changes. */
-    boolean isIdleFor(long millis) {
-        return runners.stream().allMatch(runner -> runner.isIdleFor(millis));
-    }
+  /** Returns whether {@link #tick} can wait for the given time, unless the host changes. */
+  boolean isIdleFor(long millis) {
+    return runners.stream().allMatch(runner -> runner.isIdleFor(millis));
+  }
 
-    private void pollLegacyRules() {
-        int hash =
-                Stream.of(false, true)
-                        .filter(LegacyIptables::hasTables)
-                        .map(v6 -> LegacyIptables.rules(deps.host(), v6))
-                        .collect(Collectors.joining())
-                        .hashCode();
-        if (hash != legacyHash) {
-            legacyHash = hash;
-            legacyChanges.incrementAndGet();
-            deps.statusRegistry().notifyChange();
-        }
+  private void pollLegacyRules() {
+    int hash =
+        Stream.of(false, true)
+            .filter(LegacyIptables::hasTables)
+            .map(v6 -> LegacyIptables.rules(deps.host(), v6))
+            .collect(Collectors.joining())
+            .hashCode();
+    if (hash != legacyHash) {
+      legacyHash = hash;
+      legacyChanges.incrementAndGet();
+      deps.statusRegistry().notifyChange();
     }
+  }
 }

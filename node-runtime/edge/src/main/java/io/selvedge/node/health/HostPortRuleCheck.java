@@ -15,17 +15,16 @@ import org.jspecify.annotations.Nullable;
  * Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails.
  */
 record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, ActiveProblems problems)
-        implements HostCheck {
+    implements HostCheck {
 
-    @Override
-    public Object inputs(Plan plan) {
-        return List.of(firewall.getAsLong(), plan.cni().keySet());
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    return List.of(firewall.getAsLong(), plan.cni().keySet());
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) throws IOException {
-        problems.set(
-                "host-port-programs", plan.cni().isEmpty() ? null : restorer.missingPrograms());
-        return plan.cni().isEmpty() ? null : restorer.restore();
-    }
+  @Override
+  public @Nullable Problem run(Plan plan) throws IOException {
+    problems.set("host-port-programs", plan.cni().isEmpty() ? null : restorer.missingPrograms());
+    return plan.cni().isEmpty() ? null : restorer.restore();
+  }
 }

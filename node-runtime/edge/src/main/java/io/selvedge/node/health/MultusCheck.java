@@ -12,28 +12,26 @@ import org.jspecify.annotations.Nullable;
 
 /** Warns if Multus uses an outdated conflist, or makes the pods of an edge depend on the cloud. */
 record MultusCheck(Path confDir, boolean edge) implements HostCheck {
-    @Override
-    public Object inputs(Plan plan) {
-        return confDir.toFile().lastModified();
-    }
+  @Override
+  public Object inputs(Plan plan) {
+    return confDir.toFile().lastModified();
+  }
 
-    @Override
-    public @Nullable Problem run(Plan plan) throws IOException {
-        var multus =
-                plan.cni().isEmpty() || !Files.isDirectory(confDir)
-                        ? null
-                        : MultusConfig.find(confDir);
-        if (multus != null && multus.outdated()) {
-            return Problem.warning(
-                    "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get"
-                            .formatted(multus.file().getFileName()),
-                    "restart the Multus pod on this node");
-        }
-        return multus == null || !edge
-                ? null
-                : Problem.warning(
-                        "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow"
-                                .formatted(multus.thin() ? "queries" : "may query"),
-                        "remove Multus from this edge, or accept this by adding multus to disabled-checks");
+  @Override
+  public @Nullable Problem run(Plan plan) throws IOException {
+    var multus =
+        plan.cni().isEmpty() || !Files.isDirectory(confDir) ? null : MultusConfig.find(confDir);
+    if (multus != null && multus.outdated()) {
+      return Problem.warning(
+          "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get"
+              .formatted(multus.file().getFileName()),
+          "restart the Multus pod on this node");
     }
+    return multus == null || !edge
+        ? null
+        : Problem.warning(
+            "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow"
+                .formatted(multus.thin() ? "queries" : "may query"),
+            "remove Multus from this edge, or accept this by adding multus to disabled-checks");
+  }
 }

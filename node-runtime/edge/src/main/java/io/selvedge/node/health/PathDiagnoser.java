@@ -56,482 +56,452 @@ import org.jspecify.annotations.Nullable;
  */
 final class PathDiagnoser {
 
-    /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
-    private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
+  /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
+  private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
 
-    static final String RELAYED = "the planned direct path is not established";
+  static final String RELAYED = "the planned direct path is not established";
 
-    static final String ALLOW_END_TO_END =
-            "allow UDP port %d on the interfaces ipsec* in the firewalls of both hosts"
-                    .formatted(HostNetworkSettings.END_TO_END_PORT);
+  static final String ALLOW_END_TO_END =
+      "allow UDP port %d on the interfaces ipsec* in the firewalls of both hosts"
+          .formatted(HostNetworkSettings.END_TO_END_PORT);
 
-    private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
-    private static final String ASK_PEER = "run selvedge doctor on a cloud node or on the peer";
+  private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
+  private static final String ASK_PEER = "run selvedge doctor on a cloud node or on the peer";
 
-    private final CommandRunner host;
-    private final NftPacketTracer trace;
-    private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
+  private final CommandRunner host;
+  private final NftPacketTracer trace;
+  private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
 
-    /** Sends test packets, and blocks until they have been sent or have timed out. */
-    @FunctionalInterface
-    private interface TestPacketSender {
-        void send() throws IOException;
+  /** Sends test packets, and blocks until they have been sent or have timed out. */
+  @FunctionalInterface
+  private interface TestPacketSender {
+    void send() throws IOException;
+  }
+
+  /**
+   * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, any rule
+   * that drops the pods' neighbour discovery, and the state of the peers' IKE endpoints.
+   */
+  private record Evidence(
+      Results trails,
+      Set<String> tunnels,
+      @Nullable Drop discovery,
+      Set<IpAddress> ikeAddresses,
+      Set<IpAddress> unroutable,
+      Set<IkeEndpoint> responding) {}
+
+  /**
+   * An unreachable peer, with the details that its fault message needs.
+   *
+   * @param localCidr the source of the affected packets
+   * @param remoteCidr the destination of the affected packets
+   * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if
+   *     the other end initiates
+   * @param ports the UDP ports on which that daemon must respond
+   */
+  private record PeerDetails(
+      UnreachablePeer unreachable,
+      Cidr localCidr,
+      Cidr remoteCidr,
+      List<IpAddress> ikeAddresses,
+      List<Integer> ports) {
+    ProbeTarget probeTarget() {
+      return unreachable.probeTarget();
+    }
+
+    Kind kind() {
+      return unreachable.kind();
     }
 
     /**
-     * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, any
-     * rule that drops the pods' neighbour discovery, and the state of the peers' IKE endpoints.
+     * Returns whether pod traffic to the peer uses the cloud's own CNI instead of the tunnel. The
+     * tunnel then transports only control traffic.
      */
-    private record Evidence(
-            Results trails,
-            Set<String> tunnels,
-            @Nullable Drop discovery,
-            Set<IpAddress> ikeAddresses,
-            Set<IpAddress> unroutable,
-            Set<IkeEndpoint> responding) {}
-
-    /**
-     * An unreachable peer, with the details that its fault message needs.
-     *
-     * @param localCidr the source of the affected packets
-     * @param remoteCidr the destination of the affected packets
-     * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if
-     *     the other end initiates
-     * @param ports the UDP ports on which that daemon must respond
-     */
-    private record PeerDetails(
-            UnreachablePeer unreachable,
-            Cidr localCidr,
-            Cidr remoteCidr,
-            List<IpAddress> ikeAddresses,
-            List<Integer> ports) {
-        ProbeTarget probeTarget() {
-            return unreachable.probeTarget();
-        }
-
-        Kind kind() {
-            return unreachable.kind();
-        }
-
-        /**
-         * Returns whether pod traffic to the peer uses the cloud's own CNI instead of the tunnel.
-         * The tunnel then transports only control traffic.
-         */
-        boolean isWithinCloud() {
-            return unreachable.peer().daemon() == IkeDaemon.RELAY
-                    && unreachable.peer().routes().stream()
-                            .noneMatch(route -> route.to().contains(probeTarget().target()));
-        }
-
-        /**
-         * Returns whether test packets can be traced to find where they are dropped. Returns false
-         * if the problem is a missing tunnel.
-         */
-        boolean isTraceable() {
-            return switch (kind()) {
-                case TUNNEL, DIRECT_PATH -> false;
-                case PING, TCP, UDP -> true;
-            };
-        }
-
-        /**
-         * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule
-         * covers all pods.
-         */
-        static PeerDetails of(UnreachablePeer unreachable, Plan plan) {
-            var from = unreachable.probeTarget().from().source();
-            var to = unreachable.probeTarget().target();
-            var endpoints = endpoints(unreachable.peer(), plan);
-            var ikeAddresses =
-                    endpoints.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
-            var ports =
-                    endpoints.stream()
-                            .findFirst()
-                            .map(Connection::remotePorts)
-                            .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
-            for (var planned : plan.filter().values()) {
-                if (planned.resource() instanceof AllowedCidrPair(var localCidr, var remoteCidr)
-                        && localCidr.contains(from)
-                        && remoteCidr.contains(to)) {
-                    return new PeerDetails(unreachable, localCidr, remoteCidr, ikeAddresses, ports);
-                }
-            }
-            return new PeerDetails(unreachable, from.asCidr(), to.asCidr(), ikeAddresses, ports);
-        }
-
-        /**
-         * Returns the connection to the peer, or the connections to the relays if no direct tunnel
-         * is planned.
-         */
-        private static List<Connection> endpoints(PeerPlan peer, Plan plan) {
-            var own = peer.overUdp();
-            return own != null
-                    ? List.of(own)
-                    : plan.peers().values().stream()
-                            .filter(each -> each.daemon() == IkeDaemon.RELAY)
-                            .map(PeerPlan::overUdp)
-                            .filter(Objects::nonNull)
-                            .toList();
-        }
-
-        String describePorts() {
-            return "UDP " + Texts.join(" and ", ports);
-        }
+    boolean isWithinCloud() {
+      return unreachable.peer().daemon() == IkeDaemon.RELAY
+          && unreachable.peer().routes().stream()
+              .noneMatch(route -> route.to().contains(probeTarget().target()));
     }
 
     /**
-     * Creates a diagnoser.
-     *
-     * @param ikeProbers creates an IKE prober for each diagnosis, given a listener for the replies
+     * Returns whether test packets can be traced to find where they are dropped. Returns false if
+     * the problem is a missing tunnel.
      */
-    PathDiagnoser(CommandRunner host, Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers) {
-        this.host = host;
-        this.trace = new NftPacketTracer(host);
-        this.ikeProbers = ikeProbers;
+    boolean isTraceable() {
+      return switch (kind()) {
+        case TUNNEL, DIRECT_PATH -> false;
+        case PING, TCP, UDP -> true;
+      };
     }
 
     /**
-     * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which
-     * no cause was found are omitted.
+     * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule
+     * covers all pods.
      */
-    Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
-        var cases = unreachablePeers.stream().map(each -> PeerDetails.of(each, plan)).toList();
-        var tunnels =
-                new TreeSet<String>(
-                        IkeWorkerDaemon.areEnabled(plan) ? IkeWorkerDaemon.DEVICES : List.of());
-        plan.tunnels().forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
-        var flows = new HashSet<Flow>();
-        var ikeAddresses = new TreeSet<IpAddress>();
-        for (var each : cases) {
-            ikeAddresses.addAll(each.ikeAddresses());
-            if (each.isTraceable()) {
-                flows.add(each.probeTarget().outbound());
-                flows.add(each.probeTarget().outbound().reversed());
-            }
+    static PeerDetails of(UnreachablePeer unreachable, Plan plan) {
+      var from = unreachable.probeTarget().from().source();
+      var to = unreachable.probeTarget().target();
+      var endpoints = endpoints(unreachable.peer(), plan);
+      var ikeAddresses = endpoints.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
+      var ports =
+          endpoints.stream()
+              .findFirst()
+              .map(Connection::remotePorts)
+              .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
+      for (var planned : plan.filter().values()) {
+        if (planned.resource() instanceof AllowedCidrPair(var localCidr, var remoteCidr)
+            && localCidr.contains(from)
+            && remoteCidr.contains(to)) {
+          return new PeerDetails(unreachable, localCidr, remoteCidr, ikeAddresses, ports);
         }
-        Set<IkeEndpoint> responding = ConcurrentHashMap.newKeySet();
-        try (var ikeProber = ikeProbers.apply(responding::add)) {
-            var trails = trace.trace(flows, () -> send(cases, ikeProber));
-            var discovery =
-                    plan.cni().values().stream()
-                            .flatMap(pods ->
-                                    Stream.ofNullable(
-                                            trails.discovery().get(pods.resource().bridge())))
-                            .findFirst()
-                            .orElse(null);
-            var evidence =
-                    new Evidence(
-                            trails,
-                            tunnels,
-                            discovery,
-                            ikeAddresses,
-                            unroutable(ikeAddresses),
-                            responding);
-            var found = new TreeMap<String, Fault>();
-            for (var each : cases) {
-                var fault = fault(each, evidence);
-                if (fault != null) {
-                    found.put(each.unreachable().key(), fault);
-                }
-            }
-            return found;
-        }
+      }
+      return new PeerDetails(unreachable, from.asCidr(), to.asCidr(), ikeAddresses, ports);
     }
 
-    private static void send(List<PeerDetails> cases, IkeProber ikeProber) {
-        cases.stream()
-                .flatMap(each ->
-                        each.ikeAddresses().stream()
-                                .flatMap(address ->
-                                        each.ports().stream()
-                                                .map(port -> new IkeEndpoint(address, port))))
-                .distinct()
-                .forEach(ikeProber::probe);
-
-        var pinged = new LinkedHashMap<ProbeSource, List<IpAddress>>();
-        var connected = new LinkedHashMap<ProbeSource, List<IpAddress>>();
-        for (var each : cases) {
-            var probeTarget = each.probeTarget();
-            switch (each.kind()) {
-                case TUNNEL, DIRECT_PATH -> {}
-                case PING ->
-                        pinged.computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
-                                .add(probeTarget.target());
-                case TCP, UDP ->
-                        connected
-                                .computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
-                                .add(probeTarget.target());
-            }
-        }
-        pinged.forEach((from, targets) -> sendAsync(() -> ping(from, targets)));
-        connected.forEach((from, targets) ->
-                sendAsync(() -> TcpUdpProbe.unanswered(from.commands(), targets, 0)));
+    /**
+     * Returns the connection to the peer, or the connections to the relays if no direct tunnel is
+     * planned.
+     */
+    private static List<Connection> endpoints(PeerPlan peer, Plan plan) {
+      var own = peer.overUdp();
+      return own != null
+          ? List.of(own)
+          : plan.peers().values().stream()
+              .filter(each -> each.daemon() == IkeDaemon.RELAY)
+              .map(PeerPlan::overUdp)
+              .filter(Objects::nonNull)
+              .toList();
     }
 
-    private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
-        var format = EchoRequestFormat.of(from.source(), EchoRequestFormat.USUAL_PAYLOAD_BYTES);
-        new SocketPinger(from.commands())
-                .send(new IcmpPinger.PingSeries(format, targets, 4, 250, 250));
+    String describePorts() {
+      return "UDP " + Texts.join(" and ", ports);
     }
+  }
 
-    private static void sendAsync(TestPacketSender task) {
-        Thread.ofVirtual()
-                .name("sender")
-                .start(() -> {
-                    try {
-                        task.send();
-                    } catch (IOException unsent) {
-                        // The trace then shows no packet, which is reported as a fault.
-                    }
-                });
+  /**
+   * Creates a diagnoser.
+   *
+   * @param ikeProbers creates an IKE prober for each diagnosis, given a listener for the replies
+   */
+  PathDiagnoser(CommandRunner host, Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers) {
+    this.host = host;
+    this.trace = new NftPacketTracer(host);
+    this.ikeProbers = ikeProbers;
+  }
+
+  /**
+   * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which no
+   * cause was found are omitted.
+   */
+  Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
+    var cases = unreachablePeers.stream().map(each -> PeerDetails.of(each, plan)).toList();
+    var tunnels =
+        new TreeSet<String>(IkeWorkerDaemon.areEnabled(plan) ? IkeWorkerDaemon.DEVICES : List.of());
+    plan.tunnels().forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
+    var flows = new HashSet<Flow>();
+    var ikeAddresses = new TreeSet<IpAddress>();
+    for (var each : cases) {
+      ikeAddresses.addAll(each.ikeAddresses());
+      if (each.isTraceable()) {
+        flows.add(each.probeTarget().outbound());
+        flows.add(each.probeTarget().outbound().reversed());
+      }
     }
-
-    private @Nullable Fault fault(PeerDetails problem, Evidence evidence) throws IOException {
-        var probeTarget = problem.probeTarget();
-        if (problem.kind() == Kind.DIRECT_PATH) {
-            var end = underlayFault(problem, evidence);
-            return end == null
-                    ? null
-                    : new Fault(FailureStage.RELAYED, end.problem().withPrefix(RELAYED + ": "));
+    Set<IkeEndpoint> responding = ConcurrentHashMap.newKeySet();
+    try (var ikeProber = ikeProbers.apply(responding::add)) {
+      var trails = trace.trace(flows, () -> send(cases, ikeProber));
+      var discovery =
+          plan.cni().values().stream()
+              .flatMap(pods -> Stream.ofNullable(trails.discovery().get(pods.resource().bridge())))
+              .findFirst()
+              .orElse(null);
+      var evidence =
+          new Evidence(
+              trails, tunnels, discovery, ikeAddresses, unroutable(ikeAddresses), responding);
+      var found = new TreeMap<String, Fault>();
+      for (var each : cases) {
+        var fault = fault(each, evidence);
+        if (fault != null) {
+          found.put(each.unreachable().key(), fault);
         }
-        var discovery = evidence.discovery();
-        if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
-            return new Fault(
-                    FailureStage.FIREWALL,
-                    "IPv6 neighbour discovery of pods is dropped on this host by %s"
-                            .formatted(discovery),
-                    "to allow it, run: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
-                            .formatted(discovery.table(), discovery.chain()));
-        }
-        if (problem.isTraceable()) {
-            var outbound = probeTarget.outbound();
-            var out = evidence.trails().of(outbound);
-            if (!out.seen()) {
-                return new Fault(
-                        FailureStage.NODE,
-                        Problem.error(
-                                "failed to send probes from %s"
-                                        .formatted(probeTarget.from().source()),
-                                "run '%s' to see why".formatted(routeCommand(probeTarget))),
-                        false);
-            }
-            if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
-                return new Fault(
-                        FailureStage.REMOTE,
-                        "the cloud's own CNI routes packets to the peer through %s, but no reply arrives"
-                                .formatted(out.device()),
-                        "check that the peer's host is up and that the CNI works on both hosts");
-            }
-            if (out.device() != null && !evidence.tunnels().contains(out.device())) {
-                return new Fault(
-                        FailureStage.ROUTE,
-                        "packets to the peer are routed to %s instead of a tunnel, by a route or rule that Selvedge does not manage"
-                                .formatted(out.device()),
-                        "run 'ip rule' and 'ip route get %s' to find it"
-                                .formatted(probeTarget.target()));
-            }
-            if (problem.unreachable().peer().alternates().endToEnd() != null
-                    && HostNetworkSettings.RELAY_DEVICE.equals(out.device())
-                    && (out.dropped() == null || out.dropped().isManaged())) {
-                return new Fault(
-                        FailureStage.REMOTE,
-                        "the peer does not respond through the relay, so no end-to-end tunnel is established",
-                        "check that the peer is running, and " + ALLOW_END_TO_END);
-            }
-            if (!out.left() || out.dropped() != null) {
-                return localFault(
-                        out, "to the peer", outbound, problem.localCidr(), problem.remoteCidr());
-            }
-            var back = evidence.trails().of(outbound.reversed());
-            // Only dropped inbound packets indicate a local fault. Delivered packets are the peer's
-            // own probes or rejections.
-            if (back.seen() && (!back.left() || back.dropped() != null)) {
-                return localFault(
-                        back,
-                        "from the peer",
-                        outbound.reversed(),
-                        problem.remoteCidr(),
-                        problem.localCidr());
-            }
-        }
-        return underlayFault(problem, evidence);
+      }
+      return found;
     }
+  }
 
-    static Fault protocolFault(Kind lost) {
+  private static void send(List<PeerDetails> cases, IkeProber ikeProber) {
+    cases.stream()
+        .flatMap(each ->
+            each.ikeAddresses().stream()
+                .flatMap(
+                    address -> each.ports().stream().map(port -> new IkeEndpoint(address, port))))
+        .distinct()
+        .forEach(ikeProber::probe);
+
+    var pinged = new LinkedHashMap<ProbeSource, List<IpAddress>>();
+    var connected = new LinkedHashMap<ProbeSource, List<IpAddress>>();
+    for (var each : cases) {
+      var probeTarget = each.probeTarget();
+      switch (each.kind()) {
+        case TUNNEL, DIRECT_PATH -> {}
+        case PING ->
+            pinged
+                .computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
+                .add(probeTarget.target());
+        case TCP, UDP ->
+            connected
+                .computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
+                .add(probeTarget.target());
+      }
+    }
+    pinged.forEach((from, targets) -> sendAsync(() -> ping(from, targets)));
+    connected.forEach(
+        (from, targets) -> sendAsync(() -> TcpUdpProbe.unanswered(from.commands(), targets, 0)));
+  }
+
+  private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
+    var format = EchoRequestFormat.of(from.source(), EchoRequestFormat.USUAL_PAYLOAD_BYTES);
+    new SocketPinger(from.commands()).send(new IcmpPinger.PingSeries(format, targets, 4, 250, 250));
+  }
+
+  private static void sendAsync(TestPacketSender task) {
+    Thread.ofVirtual()
+        .name("sender")
+        .start(() -> {
+          try {
+            task.send();
+          } catch (IOException unsent) {
+            // The trace then shows no packet, which is reported as a fault.
+          }
+        });
+  }
+
+  private @Nullable Fault fault(PeerDetails problem, Evidence evidence) throws IOException {
+    var probeTarget = problem.probeTarget();
+    if (problem.kind() == Kind.DIRECT_PATH) {
+      var end = underlayFault(problem, evidence);
+      return end == null
+          ? null
+          : new Fault(FailureStage.RELAYED, end.problem().withPrefix(RELAYED + ": "));
+    }
+    var discovery = evidence.discovery();
+    if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
+      return new Fault(
+          FailureStage.FIREWALL,
+          "IPv6 neighbour discovery of pods is dropped on this host by %s".formatted(discovery),
+          "to allow it, run: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
+              .formatted(discovery.table(), discovery.chain()));
+    }
+    if (problem.isTraceable()) {
+      var outbound = probeTarget.outbound();
+      var out = evidence.trails().of(outbound);
+      if (!out.seen()) {
         return new Fault(
-                FailureStage.REMOTE,
-                "the peer responds to ping but not to %s".formatted(lost),
-                "check the firewall and run selvedge doctor on a cloud node or on the peer");
-    }
-
-    /**
-     * Returns the fault that stops the tunnel's own IKE and ESP packets, checking this host first.
-     * Returns null if there is no evidence.
-     */
-    private static @Nullable Fault underlayFault(PeerDetails problem, Evidence evidence) {
-        if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
-            for (var dropped : evidence.trails().droppedIke().entrySet()) {
-                var endpoints = dropped.getKey();
-                // If the peer initiates the tunnel, its address is unknown, so any dropped IKE
-                // packet may be from the peer.
-                if (problem.ikeAddresses().isEmpty()
-                        || problem.ikeAddresses().contains(endpoints.to())
-                        || problem.ikeAddresses().contains(endpoints.from())) {
-                    return new Fault(
-                            FailureStage.FIREWALL,
-                            Problem.error(
-                                    "IKE packets from %s to %s are dropped on this host by %s"
-                                            .formatted(
-                                                    endpoints.from(),
-                                                    endpoints.to(),
-                                                    dropped.getValue()),
-                                    "if this is the peer's traffic, add a rule to that chain that accepts %s in both directions"
-                                            .formatted(problem.describePorts())),
-                            false);
-                }
-            }
-            // If the peer initiates the tunnel, its address is unknown. Check the routes to the
-            // other tunnel endpoints, which use the same uplink.
-            Collection<IpAddress> endpoints =
-                    problem.ikeAddresses().isEmpty()
-                            ? evidence.ikeAddresses()
-                            : problem.ikeAddresses();
-            if (!endpoints.isEmpty() && evidence.unroutable().containsAll(endpoints)) {
-                return new Fault(
-                        FailureStage.ROUTE,
-                        Problem.error(
-                                "this host has no route to the tunnel endpoint %s"
-                                        .formatted(endpoints.iterator().next()),
-                                "configure an address and a default route on its uplink"),
-                        false);
-            }
-        }
-        return switch (problem.kind()) {
-            case TUNNEL ->
-                    new Fault(
-                            FailureStage.TUNNEL,
-                            describeIkeStatus(problem, evidence)
-                                    .withPrefix("no tunnel is established: "));
-            // If the peer initiates the tunnel and this host drops none of its packets, the cause
-            // is not visible from here.
-            case DIRECT_PATH ->
-                    problem.ikeAddresses().isEmpty()
-                            ? null
-                            : new Fault(
-                                    FailureStage.TUNNEL, describeDirectFailure(problem, evidence));
-            case PING ->
-                    new Fault(
-                            FailureStage.REMOTE,
-                            problem.ikeAddresses().isEmpty()
-                                    ? Problem.error(NO_REPLY, ASK_PEER)
-                                    : describeIkeStatus(problem, evidence)
-                                            .withPrefix(NO_REPLY + ": "));
-            case TCP, UDP -> protocolFault(problem.kind());
-        };
-    }
-
-    /**
-     * Describes why a direct tunnel cannot be established. The peer is known to be running, because
-     * it responds through the relay.
-     */
-    private static Problem describeDirectFailure(PeerDetails problem, Evidence evidence) {
-        return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
-                ? describeIkeStatus(problem, evidence)
-                : Problem.error(
-                        "no response from %s".formatted(Texts.join(", ", problem.ikeAddresses())),
-                        "allow %s in the peer's firewall and in the network between the two nodes"
-                                .formatted(problem.describePorts()));
-    }
-
-    private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
-        if (problem.ikeAddresses().isEmpty()) {
-            return Problem.error(
-                    "no packets have arrived from the peer; it is down or cannot reach this host");
-        }
-        var addresses = Texts.join(", ", problem.ikeAddresses());
-        boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
-        boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
-        if (ikePortOpen && natPortOpen) {
-            return Problem.error("the IKE daemon at %s responds".formatted(addresses), ASK_PEER);
-        }
-        return ikePortOpen || natPortOpen
-                ? Problem.error(
-                        "UDP port %d at %s responds but port %d does not"
-                                .formatted(
-                                        ikePortOpen ? Connection.IKE_PORT : Connection.NAT_PORT,
-                                        addresses,
-                                        ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT),
-                        "allow both ports")
-                : Problem.error(
-                        "no response from %s; the peer is down, or %s %s blocked"
-                                .formatted(
-                                        addresses,
-                                        problem.describePorts(),
-                                        problem.ports().size() == 1 ? "is" : "are"));
-    }
-
-    private static boolean isOpen(PeerDetails problem, Evidence evidence, int port) {
-        return problem.ikeAddresses().stream()
-                .anyMatch(
-                        address -> evidence.responding().contains(new IkeEndpoint(address, port)));
-    }
-
-    private Fault localFault(
-            FlowResult trail, String direction, Flow flow, Cidr sender, Cidr receiver)
-            throws IOException {
-        var packets = "packets " + direction;
-        if (trail.dropped() != null) {
-            return new Fault(
-                    FailureStage.FIREWALL,
-                    FirewallDropExplainer.byRule(packets, trail.dropped(), sender, receiver));
-        }
-        var connections =
-                host.call(() -> Optional.ofNullable(ConntrackUsage.read()))
-                        .filter(table -> table.exceeds(90));
-        if (connections.isPresent()) {
-            return new Fault(
-                    FailureStage.NODE,
-                    "the conntrack table on this host is full (the limit is %d entries), so new connections are dropped"
-                            .formatted(connections.get().limit()),
-                    "increase net.netfilter.nf_conntrack_max");
-        }
-        var legacy =
-                trail.forwarded()
-                        ? new FirewallDropExplainer(host)
-                                .explain(packets, null, sender, receiver, true)
-                        : null;
-        if (legacy != null) {
-            return new Fault(FailureStage.FIREWALL, legacy);
-        }
+            FailureStage.NODE,
+            Problem.error(
+                "failed to send probes from %s".formatted(probeTarget.from().source()),
+                "run '%s' to see why".formatted(routeCommand(probeTarget))),
+            false);
+      }
+      if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
         return new Fault(
-                FailureStage.ROUTE,
-                "this host does not forward packets %s".formatted(direction),
-                "check 'ip rule', '%s', 'ip xfrm policy' and the forwarding and rp_filter sysctls of its interfaces"
-                        .formatted(flow.routeGet(trail.inputDevice())));
+            FailureStage.REMOTE,
+            "the cloud's own CNI routes packets to the peer through %s, but no reply arrives"
+                .formatted(out.device()),
+            "check that the peer's host is up and that the CNI works on both hosts");
+      }
+      if (out.device() != null && !evidence.tunnels().contains(out.device())) {
+        return new Fault(
+            FailureStage.ROUTE,
+            "packets to the peer are routed to %s instead of a tunnel, by a route or rule that Selvedge does not manage"
+                .formatted(out.device()),
+            "run 'ip rule' and 'ip route get %s' to find it".formatted(probeTarget.target()));
+      }
+      if (problem.unreachable().peer().alternates().endToEnd() != null
+          && HostNetworkSettings.RELAY_DEVICE.equals(out.device())
+          && (out.dropped() == null || out.dropped().isManaged())) {
+        return new Fault(
+            FailureStage.REMOTE,
+            "the peer does not respond through the relay, so no end-to-end tunnel is established",
+            "check that the peer is running, and " + ALLOW_END_TO_END);
+      }
+      if (!out.left() || out.dropped() != null) {
+        return localFault(out, "to the peer", outbound, problem.localCidr(), problem.remoteCidr());
+      }
+      var back = evidence.trails().of(outbound.reversed());
+      // Only dropped inbound packets indicate a local fault. Delivered packets are the peer's
+      // own probes or rejections.
+      if (back.seen() && (!back.left() || back.dropped() != null)) {
+        return localFault(
+            back, "from the peer", outbound.reversed(), problem.remoteCidr(), problem.localCidr());
+      }
     }
+    return underlayFault(problem, evidence);
+  }
 
-    /**
-     * Returns the command line that shows the route of a probe in the network namespace from which
-     * the probe is sent.
-     */
-    private static String routeCommand(ProbeTarget probeTarget) {
-        var line = new ArrayList<>(probeTarget.from().commands().prefix());
-        line.add(probeTarget.outbound().routeGet(null));
-        return String.join(" ", line);
-    }
+  static Fault protocolFault(Kind lost) {
+    return new Fault(
+        FailureStage.REMOTE,
+        "the peer responds to ping but not to %s".formatted(lost),
+        "check the firewall and run selvedge doctor on a cloud node or on the peer");
+  }
 
-    /** Returns the given addresses to which this host has no route. */
-    private Set<IpAddress> unroutable(Set<IpAddress> addresses) throws IOException {
-        var ordered = List.copyOf(addresses);
-        var lines = ordered.stream().map(each -> "route get " + each + "\n");
-        var answer =
-                host.attempt(
-                        lines.collect(Collectors.joining()),
-                        List.of("ip", "-force", "-batch", "-"));
-        return FAILED_COMMAND
-                .matcher(answer.stderr())
-                .results()
-                .map(failed -> ordered.get(Integer.parseInt(failed.group(1)) - 1))
-                .collect(Collectors.toSet());
+  /**
+   * Returns the fault that stops the tunnel's own IKE and ESP packets, checking this host first.
+   * Returns null if there is no evidence.
+   */
+  private static @Nullable Fault underlayFault(PeerDetails problem, Evidence evidence) {
+    if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
+      for (var dropped : evidence.trails().droppedIke().entrySet()) {
+        var endpoints = dropped.getKey();
+        // If the peer initiates the tunnel, its address is unknown, so any dropped IKE
+        // packet may be from the peer.
+        if (problem.ikeAddresses().isEmpty()
+            || problem.ikeAddresses().contains(endpoints.to())
+            || problem.ikeAddresses().contains(endpoints.from())) {
+          return new Fault(
+              FailureStage.FIREWALL,
+              Problem.error(
+                  "IKE packets from %s to %s are dropped on this host by %s"
+                      .formatted(endpoints.from(), endpoints.to(), dropped.getValue()),
+                  "if this is the peer's traffic, add a rule to that chain that accepts %s in both directions"
+                      .formatted(problem.describePorts())),
+              false);
+        }
+      }
+      // If the peer initiates the tunnel, its address is unknown. Check the routes to the
+      // other tunnel endpoints, which use the same uplink.
+      Collection<IpAddress> endpoints =
+          problem.ikeAddresses().isEmpty() ? evidence.ikeAddresses() : problem.ikeAddresses();
+      if (!endpoints.isEmpty() && evidence.unroutable().containsAll(endpoints)) {
+        return new Fault(
+            FailureStage.ROUTE,
+            Problem.error(
+                "this host has no route to the tunnel endpoint %s"
+                    .formatted(endpoints.iterator().next()),
+                "configure an address and a default route on its uplink"),
+            false);
+      }
     }
+    return switch (problem.kind()) {
+      case TUNNEL ->
+          new Fault(
+              FailureStage.TUNNEL,
+              describeIkeStatus(problem, evidence).withPrefix("no tunnel is established: "));
+      // If the peer initiates the tunnel and this host drops none of its packets, the cause
+      // is not visible from here.
+      case DIRECT_PATH ->
+          problem.ikeAddresses().isEmpty()
+              ? null
+              : new Fault(FailureStage.TUNNEL, describeDirectFailure(problem, evidence));
+      case PING ->
+          new Fault(
+              FailureStage.REMOTE,
+              problem.ikeAddresses().isEmpty()
+                  ? Problem.error(NO_REPLY, ASK_PEER)
+                  : describeIkeStatus(problem, evidence).withPrefix(NO_REPLY + ": "));
+      case TCP, UDP -> protocolFault(problem.kind());
+    };
+  }
+
+  /**
+   * Describes why a direct tunnel cannot be established. The peer is known to be running, because
+   * it responds through the relay.
+   */
+  private static Problem describeDirectFailure(PeerDetails problem, Evidence evidence) {
+    return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
+        ? describeIkeStatus(problem, evidence)
+        : Problem.error(
+            "no response from %s".formatted(Texts.join(", ", problem.ikeAddresses())),
+            "allow %s in the peer's firewall and in the network between the two nodes"
+                .formatted(problem.describePorts()));
+  }
+
+  private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
+    if (problem.ikeAddresses().isEmpty()) {
+      return Problem.error(
+          "no packets have arrived from the peer; it is down or cannot reach this host");
+    }
+    var addresses = Texts.join(", ", problem.ikeAddresses());
+    boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
+    boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
+    if (ikePortOpen && natPortOpen) {
+      return Problem.error("the IKE daemon at %s responds".formatted(addresses), ASK_PEER);
+    }
+    return ikePortOpen || natPortOpen
+        ? Problem.error(
+            "UDP port %d at %s responds but port %d does not"
+                .formatted(
+                    ikePortOpen ? Connection.IKE_PORT : Connection.NAT_PORT,
+                    addresses,
+                    ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT),
+            "allow both ports")
+        : Problem.error(
+            "no response from %s; the peer is down, or %s %s blocked"
+                .formatted(
+                    addresses,
+                    problem.describePorts(),
+                    problem.ports().size() == 1 ? "is" : "are"));
+  }
+
+  private static boolean isOpen(PeerDetails problem, Evidence evidence, int port) {
+    return problem.ikeAddresses().stream()
+        .anyMatch(address -> evidence.responding().contains(new IkeEndpoint(address, port)));
+  }
+
+  private Fault localFault(
+      FlowResult trail, String direction, Flow flow, Cidr sender, Cidr receiver)
+      throws IOException {
+    var packets = "packets " + direction;
+    if (trail.dropped() != null) {
+      return new Fault(
+          FailureStage.FIREWALL,
+          FirewallDropExplainer.byRule(packets, trail.dropped(), sender, receiver));
+    }
+    var connections =
+        host.call(() -> Optional.ofNullable(ConntrackUsage.read()))
+            .filter(table -> table.exceeds(90));
+    if (connections.isPresent()) {
+      return new Fault(
+          FailureStage.NODE,
+          "the conntrack table on this host is full (the limit is %d entries), so new connections are dropped"
+              .formatted(connections.get().limit()),
+          "increase net.netfilter.nf_conntrack_max");
+    }
+    var legacy =
+        trail.forwarded()
+            ? new FirewallDropExplainer(host).explain(packets, null, sender, receiver, true)
+            : null;
+    if (legacy != null) {
+      return new Fault(FailureStage.FIREWALL, legacy);
+    }
+    return new Fault(
+        FailureStage.ROUTE,
+        "this host does not forward packets %s".formatted(direction),
+        "check 'ip rule', '%s', 'ip xfrm policy' and the forwarding and rp_filter sysctls of its interfaces"
+            .formatted(flow.routeGet(trail.inputDevice())));
+  }
+
+  /**
+   * Returns the command line that shows the route of a probe in the network namespace from which
+   * the probe is sent.
+   */
+  private static String routeCommand(ProbeTarget probeTarget) {
+    var line = new ArrayList<>(probeTarget.from().commands().prefix());
+    line.add(probeTarget.outbound().routeGet(null));
+    return String.join(" ", line);
+  }
+
+  /** Returns the given addresses to which this host has no route. */
+  private Set<IpAddress> unroutable(Set<IpAddress> addresses) throws IOException {
+    var ordered = List.copyOf(addresses);
+    var lines = ordered.stream().map(each -> "route get " + each + "\n");
+    var answer =
+        host.attempt(lines.collect(Collectors.joining()), List.of("ip", "-force", "-batch", "-"));
+    return FAILED_COMMAND
+        .matcher(answer.stderr())
+        .results()
+        .map(failed -> ordered.get(Integer.parseInt(failed.group(1)) - 1))
+        .collect(Collectors.toSet());
+  }
 }

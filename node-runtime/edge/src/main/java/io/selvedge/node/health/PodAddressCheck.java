@@ -18,59 +18,53 @@ import org.jspecify.annotations.Nullable;
  * reports a fault if none is.
  */
 record PodAddressCheck(Path directory, HostLocalIpamLeases leases, StatusRegistry status)
-        implements HostCheck {
+    implements HostCheck {
 
-    private static final String FIX =
-            "move pods to other nodes, or give this node a larger pod CIDR";
+  private static final String FIX = "move pods to other nodes, or give this node a larger pod CIDR";
 
-    @Override
-    public Object inputs(Plan plan) {
-        return List.of(directory.toFile().lastModified(), plan.cni().keySet());
+  @Override
+  public Object inputs(Plan plan) {
+    return List.of(directory.toFile().lastModified(), plan.cni().keySet());
+  }
+
+  @Override
+  public @Nullable Problem run(Plan plan) throws IOException {
+    var planned = plan.cni().firstEntry();
+    if (planned == null) {
+
+      return null;
     }
-
-    @Override
-    public @Nullable Problem run(Plan plan) throws IOException {
-        var planned = plan.cni().firstEntry();
-        if (planned == null) {
-
-            return null;
-        }
-        var network = planned.getValue().resource();
-        var all = leases.collect(network.bridge(), MonotonicClock.nowMillis());
-        long used = 0;
-        long free = Long.MAX_VALUE;
-        for (boolean v6 : List.of(false, true)) {
-            var cidrs = network.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).toList();
-            long leased = all.stream().filter(lease -> lease.address().isWithin(cidrs)).count();
-            long left =
-                    Math.max(0, cidrs.stream().mapToLong(PodAddressCheck::capacity).sum() - leased);
-            if (!cidrs.isEmpty() && left < free) {
-                used = leased;
-                free = left;
-            }
-        }
-        status.setPodAddresses(used, free);
-        if (free == 0) {
-            return Problem.error(
-                    "all %d pod addresses are in use, so no further pod can start".formatted(used),
-                    FIX);
-        }
-        return 9 * free > used
-                ? null
-                : Problem.warning(
-                        "only %d of %d pod addresses are free".formatted(free, used + free), FIX);
+    var network = planned.getValue().resource();
+    var all = leases.collect(network.bridge(), MonotonicClock.nowMillis());
+    long used = 0;
+    long free = Long.MAX_VALUE;
+    for (boolean v6 : List.of(false, true)) {
+      var cidrs = network.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).toList();
+      long leased = all.stream().filter(lease -> lease.address().isWithin(cidrs)).count();
+      long left = Math.max(0, cidrs.stream().mapToLong(PodAddressCheck::capacity).sum() - leased);
+      if (!cidrs.isEmpty() && left < free) {
+        used = leased;
+        free = left;
+      }
     }
-
-    /** Returns the number of addresses after the gateway, and before the probe pod if it exists. */
-    private static long capacity(Cidr cidr) {
-        var probe = cidr.probeAddress();
-        return probe == null
-                ? (1L << (cidr.base().bits() - cidr.length())) - 3
-                : cidr.index(probe) - 2;
+    status.setPodAddresses(used, free);
+    if (free == 0) {
+      return Problem.error(
+          "all %d pod addresses are in use, so no further pod can start".formatted(used), FIX);
     }
+    return 9 * free > used
+        ? null
+        : Problem.warning("only %d of %d pod addresses are free".formatted(free, used + free), FIX);
+  }
 
-    @Override
-    public long intervalMillis() {
-        return leases.hasOrphans() ? HostLocalIpamLeases.GRACE_MILLIS / 4 : IDLE_INTERVAL_MILLIS;
-    }
+  /** Returns the number of addresses after the gateway, and before the probe pod if it exists. */
+  private static long capacity(Cidr cidr) {
+    var probe = cidr.probeAddress();
+    return probe == null ? (1L << (cidr.base().bits() - cidr.length())) - 3 : cidr.index(probe) - 2;
+  }
+
+  @Override
+  public long intervalMillis() {
+    return leases.hasOrphans() ? HostLocalIpamLeases.GRACE_MILLIS / 4 : IDLE_INTERVAL_MILLIS;
+  }
 }

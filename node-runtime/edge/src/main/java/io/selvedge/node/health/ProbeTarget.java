@@ -7,7 +7,7 @@ import io.selvedge.model.IpAddress;
 
 /** The source and destination of the health probes that verify the path to a peer. */
 record ProbeTarget(ProbeSource from, IpAddress target) {
-    Flow outbound() {
-        return new Flow(from.source(), target);
-    }
+  Flow outbound() {
+    return new Flow(from.source(), target);
+  }
 }

@@ -20,43 +20,42 @@ import org.jspecify.annotations.Nullable;
  */
 record RouteLookupResult(String command, @Nullable String device, String table) {
 
-    private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
-    private static final Pattern DEVICE = Pattern.compile(" dev (\\S+)");
-    private static final Pattern TABLE = Pattern.compile(" table (\\S+)");
+  private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
+  private static final Pattern DEVICE = Pattern.compile(" dev (\\S+)");
+  private static final Pattern TABLE = Pattern.compile(" table (\\S+)");
 
-    /** Runs {@code ip route get} commands in one process, and returns the results in order. */
-    static List<RouteLookupResult> of(CommandRunner host, List<String> commands)
-            throws IOException {
-        if (commands.isEmpty()) {
-            return List.of();
-        }
-        var batch = commands.stream().map(each -> each.substring("ip ".length()) + "\n");
-        var output =
-                host.attempt(
-                        batch.collect(Collectors.joining()),
-                        List.of("ip", "-oneline", "-force", "-batch", "-"));
-        var failed =
-                FAILED_COMMAND
-                        .matcher(output.stderr())
-                        .results()
-                        .map(each -> Integer.parseInt(each.group(1)) - 1)
-                        .collect(Collectors.toSet());
-        var lines = output.stdout().lines().iterator();
-        var results = new ArrayList<RouteLookupResult>();
-        for (int i = 0; i < commands.size(); i++) {
-            var line = failed.contains(i) || !lines.hasNext() ? "" : lines.next();
-            results.add(parse(commands.get(i), line));
-        }
-        return results;
+  /** Runs {@code ip route get} commands in one process, and returns the results in order. */
+  static List<RouteLookupResult> of(CommandRunner host, List<String> commands) throws IOException {
+    if (commands.isEmpty()) {
+      return List.of();
     }
+    var batch = commands.stream().map(each -> each.substring("ip ".length()) + "\n");
+    var output =
+        host.attempt(
+            batch.collect(Collectors.joining()),
+            List.of("ip", "-oneline", "-force", "-batch", "-"));
+    var failed =
+        FAILED_COMMAND
+            .matcher(output.stderr())
+            .results()
+            .map(each -> Integer.parseInt(each.group(1)) - 1)
+            .collect(Collectors.toSet());
+    var lines = output.stdout().lines().iterator();
+    var results = new ArrayList<RouteLookupResult>();
+    for (int i = 0; i < commands.size(); i++) {
+      var line = failed.contains(i) || !lines.hasNext() ? "" : lines.next();
+      results.add(parse(commands.get(i), line));
+    }
+    return results;
+  }
 
-    /** Parses one route in the output of ip(8). An empty line means a rejected packet. */
-    static RouteLookupResult parse(String command, String line) {
-        var device = DEVICE.matcher(line);
-        var table = TABLE.matcher(line);
-        return new RouteLookupResult(
-                command,
-                line.startsWith("local ") ? "lo" : device.find() ? device.group(1) : null,
-                table.find() ? table.group(1) : "main");
-    }
+  /** Parses one route in the output of ip(8). An empty line means a rejected packet. */
+  static RouteLookupResult parse(String command, String line) {
+    var device = DEVICE.matcher(line);
+    var table = TABLE.matcher(line);
+    return new RouteLookupResult(
+        command,
+        line.startsWith("local ") ? "lo" : device.find() ? device.group(1) : null,
+        table.find() ? table.group(1) : "main");
+  }
 }

@@ -12,30 +12,28 @@ import io.selvedge.plan.PeerPlan;
  *     still be starting
  */
 record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget probeTarget, boolean wasReachable) {
-    /** The part of the connectivity to a peer that is failing. */
-    enum Kind {
-        TUNNEL,
-        PING,
+  /** The part of the connectivity to a peer that is failing. */
+  enum Kind {
+    TUNNEL,
+    PING,
 
-        /** TCP gets no response although pings are answered. */
-        TCP,
+    /** TCP gets no response although pings are answered. */
+    TCP,
 
-        /** UDP gets no response although pings are answered. */
-        UDP,
+    /** UDP gets no response although pings are answered. */
+    UDP,
 
-        /** The planned direct path is not established, so traffic uses the relay. */
-        DIRECT_PATH
-    }
+    /** The planned direct path is not established, so traffic uses the relay. */
+    DIRECT_PATH
+  }
 
-    /**
-     * Returns the key under which the diagnosis is cached, which is normally the peer's name. Peers
-     * that have failed to initiate their tunnel share one key, because this node cannot distinguish
-     * their failures.
-     */
-    String key() {
-        var connection = peer.connection();
-        return kind == Kind.TUNNEL && connection != null && !connection.initiator()
-                ? ""
-                : peer.name();
-    }
+  /**
+   * Returns the key under which the diagnosis is cached, which is normally the peer's name. Peers
+   * that have failed to initiate their tunnel share one key, because this node cannot distinguish
+   * their failures.
+   */
+  String key() {
+    var connection = peer.connection();
+    return kind == Kind.TUNNEL && connection != null && !connection.initiator() ? "" : peer.name();
+  }
 }

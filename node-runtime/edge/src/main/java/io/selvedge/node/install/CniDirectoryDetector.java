@@ -10,30 +10,27 @@ import io.selvedge.node.settings.NodeSettings;
 
 /** Replaces the configured CNI directories with those of the host's container runtime. */
 public final class CniDirectoryDetector {
-    private CniDirectoryDetector() {}
+  private CniDirectoryDetector() {}
 
-    /** Returns the settings unchanged unless {@code cni.detect} is on and the runtime responds. */
-    public static NodeSettings detect(NodeSettings settings) {
-        var runtime =
-                settings.all().getBoolean("cni.detect")
-                        ? RuntimeCniStatus.read(settings.services().runtimes())
-                        : null;
-        if (runtime == null || runtime.confDir() == null) {
-            return settings;
-        }
-        var root = settings.hostRoot();
-        var confDir = under(root, runtime.confDir());
-        var result =
-                isSame(confDir, settings.cniConfDir())
-                        ? settings
-                        : settings.with("cni.conf-dir", confDir);
-        var configured = settings.services().cniBinDir();
-        var binDirs = runtime.binDirs().stream().map(each -> under(root, each)).toList();
-        return configured == null
-                        || binDirs.isEmpty()
-                        || binDirs.stream().anyMatch(each -> isSame(each, configured))
-                ? result
-                : result.with("cni.bin-dir", binDirs.getFirst())
-                        .with("cni.plugin-source", configured);
+  /** Returns the settings unchanged unless {@code cni.detect} is on and the runtime responds. */
+  public static NodeSettings detect(NodeSettings settings) {
+    var runtime =
+        settings.all().getBoolean("cni.detect")
+            ? RuntimeCniStatus.read(settings.services().runtimes())
+            : null;
+    if (runtime == null || runtime.confDir() == null) {
+      return settings;
     }
+    var root = settings.hostRoot();
+    var confDir = under(root, runtime.confDir());
+    var result =
+        isSame(confDir, settings.cniConfDir()) ? settings : settings.with("cni.conf-dir", confDir);
+    var configured = settings.services().cniBinDir();
+    var binDirs = runtime.binDirs().stream().map(each -> under(root, each)).toList();
+    return configured == null
+            || binDirs.isEmpty()
+            || binDirs.stream().anyMatch(each -> isSame(each, configured))
+        ? result
+        : result.with("cni.bin-dir", binDirs.getFirst()).with("cni.plugin-source", configured);
+  }
 }

@@ -40,120 +40,120 @@ import java.util.TreeSet;
  * as the boot-time firewall, routes and tunnels.
  */
 public final class HostInstaller {
-    private HostInstaller() {}
+  private HostInstaller() {}
 
-    /**
-     * Returns the file from which the firewall is loaded at boot. The node agent updates this file.
-     */
-    public static Path bootFilterFile(NodeSettings settings) {
-        return settings.dataDir().toAbsolutePath().resolve(BootFilterDriver.FILE);
-    }
+  /**
+   * Returns the file from which the firewall is loaded at boot. The node agent updates this file.
+   */
+  public static Path bootFilterFile(NodeSettings settings) {
+    return settings.dataDir().toAbsolutePath().resolve(BootFilterDriver.FILE);
+  }
 
-    /**
-     * Returns the initial boot-time firewall script, computed from the records that the node was
-     * enrolled with.
-     *
-     * @param enrollment the enrollment directory, as seen from this process
-     */
-    public static String bootFilter(NodeSettings settings, Path enrollment) throws IOException {
-        var identity = NodeIdentity.load(enrollment);
-        var decoded = SignedRecordFilters.decoded(identity.records());
-        var plan =
-                Planner.plan(
-                        identity.subject(),
-                        View.of(decoded, identity.root()),
-                        settings.hostConfig(identity.grant().roles()));
-        return BootPacketFilter.of(plan).values().stream()
-                .map(planned -> planned.resource().script())
-                .findFirst()
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                enrollment
-                                        + " does not contain the fabric's settings; enroll"
-                                        + " the node again"));
-    }
+  /**
+   * Returns the initial boot-time firewall script, computed from the records that the node was
+   * enrolled with.
+   *
+   * @param enrollment the enrollment directory, as seen from this process
+   */
+  public static String bootFilter(NodeSettings settings, Path enrollment) throws IOException {
+    var identity = NodeIdentity.load(enrollment);
+    var decoded = SignedRecordFilters.decoded(identity.records());
+    var plan =
+        Planner.plan(
+            identity.subject(),
+            View.of(decoded, identity.root()),
+            settings.hostConfig(identity.grant().roles()));
+    return BootPacketFilter.of(plan).values().stream()
+        .map(planned -> planned.resource().script())
+        .findFirst()
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                enrollment
+                    + " does not contain the fabric's settings; enroll"
+                    + " the node again"));
+  }
 
-    /** Returns a handle for the state that FabEdge may have left on this host. */
-    public static FabEdgeMigrator fabEdge(NodeSettings settings) {
-        return new FabEdgeMigrator(
-                new CommandRunner(List.of()),
-                settings.cniConfDir(),
-                settings.cniIpamDir(),
-                settings.dataDir().resolve("fabedge"));
-    }
+  /** Returns a handle for the state that FabEdge may have left on this host. */
+  public static FabEdgeMigrator fabEdge(NodeSettings settings) {
+    return new FabEdgeMigrator(
+        new CommandRunner(List.of()),
+        settings.cniConfDir(),
+        settings.cniIpamDir(),
+        settings.dataDir().resolve("fabedge"));
+  }
 
-    /**
-     * Removes all of the node's network state from the host, the tunnels first and the firewall
-     * last. The node agent must be stopped. The node's keys and records are not needed.
-     *
-     * @param toFabEdge whether to keep the pod bridge and restore FabEdge's backed-up configuration
-     * @throws IOException if something cannot be removed; the call can safely be repeated
-     */
-    public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
-        var host = new CommandRunner(List.of());
-        var data = settings.dataDir();
-        for (var daemon : CharonSettings.all(data, settings.charon())) {
-            new CharonSupervisor(daemon, EspBackend.AUTO).remove();
-        }
-        clear(
-                new CniDriver(
-                        settings.cniConfDir(),
-                        settings.cniIpamDir(),
-                        settings.services().cniBinDir(),
-                        settings.services().cniPluginSource(),
-                        () -> {}));
-        for (var bridge : bridges(host)) {
-            if (toFabEdge) {
-                host.run("", "ip", "link", "set", "dev", bridge, "alias", "");
-            } else {
-                host.run("", "ip", "link", "del", "dev", bridge);
-            }
-        }
-        clear(new PathRouteDriver(host));
-        var probe = new ProbePodNamespace(host, settings.probeNamespace());
-        clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
-        probe.remove();
-        new SysctlBackup(data).restore();
-        clear(new BootFilterDriver(data));
-        try (var nftables = new Nftables(host)) {
-            for (var table : List.of(NftTableName.values()).reversed()) {
-                nftables.delete(table);
-            }
-        }
-        delete(data.resolve(NftPolicyTable.BOOT_FILE));
-        if (toFabEdge && fabEdge(settings).isAdopted()) {
-            fabEdge(settings).restore();
-        }
-        delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
-        delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
-        delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));
+  /**
+   * Removes all of the node's network state from the host, the tunnels first and the firewall last.
+   * The node agent must be stopped. The node's keys and records are not needed.
+   *
+   * @param toFabEdge whether to keep the pod bridge and restore FabEdge's backed-up configuration
+   * @throws IOException if something cannot be removed; the call can safely be repeated
+   */
+  public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
+    var host = new CommandRunner(List.of());
+    var data = settings.dataDir();
+    for (var daemon : CharonSettings.all(data, settings.charon())) {
+      new CharonSupervisor(daemon, EspBackend.AUTO).remove();
     }
+    clear(
+        new CniDriver(
+            settings.cniConfDir(),
+            settings.cniIpamDir(),
+            settings.services().cniBinDir(),
+            settings.services().cniPluginSource(),
+            () -> {}));
+    for (var bridge : bridges(host)) {
+      if (toFabEdge) {
+        host.run("", "ip", "link", "set", "dev", bridge, "alias", "");
+      } else {
+        host.run("", "ip", "link", "del", "dev", bridge);
+      }
+    }
+    clear(new PathRouteDriver(host));
+    var probe = new ProbePodNamespace(host, settings.probeNamespace());
+    clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
+    probe.remove();
+    new SysctlBackup(data).restore();
+    clear(new BootFilterDriver(data));
+    try (var nftables = new Nftables(host)) {
+      for (var table : List.of(NftTableName.values()).reversed()) {
+        nftables.delete(table);
+      }
+    }
+    delete(data.resolve(NftPolicyTable.BOOT_FILE));
+    if (toFabEdge && fabEdge(settings).isAdopted()) {
+      fabEdge(settings).restore();
+    }
+    delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
+    delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
+    delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));
+  }
 
-    /** Deletes a file, or a directory with all its content. Symbolic links are not followed. */
-    public static void delete(Path path) throws IOException {
-        if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            return;
-        }
-        try (var files = Files.walk(path)) {
-            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+  /** Deletes a file, or a directory with all its content. Symbolic links are not followed. */
+  public static void delete(Path path) throws IOException {
+    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+      return;
     }
+    try (var files = Files.walk(path)) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
 
-    /**
-     * Returns the pod bridges that Selvedge manages, identified by their alias and not by the
-     * configured name. Bridges of other networks are not included.
-     */
-    private static List<String> bridges(CommandRunner host) throws IOException {
-        return host.run("", "ip", "-o", "link", "show", "type", "bridge")
-                .lines()
-                .filter(line -> line.strip().endsWith("alias " + IpDriver.PODS_ALIAS))
-                .map(line -> line.split(": ", -1)[1])
-                .toList();
-    }
+  /**
+   * Returns the pod bridges that Selvedge manages, identified by their alias and not by the
+   * configured name. Bridges of other networks are not included.
+   */
+  private static List<String> bridges(CommandRunner host) throws IOException {
+    return host.run("", "ip", "-o", "link", "show", "type", "bridge")
+        .lines()
+        .filter(line -> line.strip().endsWith("alias " + IpDriver.PODS_ALIAS))
+        .map(line -> line.split(": ", -1)[1])
+        .toList();
+  }
 
-    private static <R extends HostResource> void clear(Driver<R> driver) throws IOException {
-        driver.apply(HostResourceDiff.between(driver.observe(), new TreeMap<>()));
-    }
+  private static <R extends HostResource> void clear(Driver<R> driver) throws IOException {
+    driver.apply(HostResourceDiff.between(driver.observe(), new TreeMap<>()));
+  }
 }

@@ -25,56 +25,55 @@ import org.slf4j.LoggerFactory;
  * edge node. Thread-safe.
  */
 public final class CertificateDates {
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateDates.class);
+  private static final Logger LOG = LoggerFactory.getLogger(CertificateDates.class);
 
-    private final Path enrollment;
-    private @Nullable FileTime modifiedAt;
-    private SortedMap<String, Validity> cached = new TreeMap<>();
+  private final Path enrollment;
+  private @Nullable FileTime modifiedAt;
+  private SortedMap<String, Validity> cached = new TreeMap<>();
 
-    /** The start and the end of a certificate's validity period. */
-    record Validity(Instant issued, Instant expires) {
-        private static Validity of(Certificate certificate) {
-            var dated = (X509Certificate) certificate;
-            return new Validity(dated.getNotBefore().toInstant(), dated.getNotAfter().toInstant());
-        }
+  /** The start and the end of a certificate's validity period. */
+  record Validity(Instant issued, Instant expires) {
+    private static Validity of(Certificate certificate) {
+      var dated = (X509Certificate) certificate;
+      return new Validity(dated.getNotBefore().toInstant(), dated.getNotAfter().toInstant());
     }
+  }
 
-    public CertificateDates(Path enrollment) {
-        this.enrollment = enrollment;
-    }
+  public CertificateDates(Path enrollment) {
+    this.enrollment = enrollment;
+  }
 
-    /**
-     * Returns the validity periods under the keys {@code node} and {@code authority}, or an empty
-     * map if the key store cannot be read.
-     */
-    synchronized SortedMap<String, Validity> current() {
-        try {
-            var stores = TlsStores.in(enrollment);
-            var latest = Files.getLastModifiedTime(stores.keyStore());
-            if (!latest.equals(modifiedAt)) {
-                cached = read(stores);
-                modifiedAt = latest;
-            }
-            return cached;
-        } catch (IOException | GeneralSecurityException unreadable) {
-            LOG.debug("failed to read the validity periods of the certificates", unreadable);
-            return new TreeMap<>();
-        }
+  /**
+   * Returns the validity periods under the keys {@code node} and {@code authority}, or an empty map
+   * if the key store cannot be read.
+   */
+  synchronized SortedMap<String, Validity> current() {
+    try {
+      var stores = TlsStores.in(enrollment);
+      var latest = Files.getLastModifiedTime(stores.keyStore());
+      if (!latest.equals(modifiedAt)) {
+        cached = read(stores);
+        modifiedAt = latest;
+      }
+      return cached;
+    } catch (IOException | GeneralSecurityException unreadable) {
+      LOG.debug("failed to read the validity periods of the certificates", unreadable);
+      return new TreeMap<>();
     }
+  }
 
-    /** Reads the dates of both certificates from the chain in the key store. */
-    private static SortedMap<String, Validity> read(TlsStores stores)
-            throws IOException, GeneralSecurityException {
-        var store =
-                KeyStore.getInstance(stores.keyStore().toFile(), stores.password().toCharArray());
-        var dates = new TreeMap<String, Validity>();
-        for (var alias : Collections.list(store.aliases())) {
-            var chain = store.getCertificateChain(alias);
-            if (chain != null && chain.length == 2) {
-                dates.put("node", Validity.of(chain[0]));
-                dates.put("authority", Validity.of(chain[1]));
-            }
-        }
-        return dates;
+  /** Reads the dates of both certificates from the chain in the key store. */
+  private static SortedMap<String, Validity> read(TlsStores stores)
+      throws IOException, GeneralSecurityException {
+    var store = KeyStore.getInstance(stores.keyStore().toFile(), stores.password().toCharArray());
+    var dates = new TreeMap<String, Validity>();
+    for (var alias : Collections.list(store.aliases())) {
+      var chain = store.getCertificateChain(alias);
+      if (chain != null && chain.length == 2) {
+        dates.put("node", Validity.of(chain[0]));
+        dates.put("authority", Validity.of(chain[1]));
+      }
     }
+    return dates;
+  }
 }

@@ -20,75 +20,74 @@ import org.jspecify.annotations.Nullable;
  * get no response, because the metrics of a connector name every node of the fabric.
  */
 final class CloudPodMetricsListener implements Runnable {
-    private static final String WARNING_KEY = "metrics";
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+  private static final String WARNING_KEY = "metrics";
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
-    private final StatusRegistry statusRegistry;
-    private final int port;
-    private final LineServer.Handler handler;
-    private @Nullable LineServer server;
-    private @Nullable IpAddress bound;
+  private final StatusRegistry statusRegistry;
+  private final int port;
+  private final LineServer.Handler handler;
+  private @Nullable LineServer server;
+  private @Nullable IpAddress bound;
 
-    CloudPodMetricsListener(StatusRegistry statusRegistry, int port, LineServer.Handler handler) {
-        this.statusRegistry = statusRegistry;
-        this.port = port;
-        this.handler = handler;
+  CloudPodMetricsListener(StatusRegistry statusRegistry, int port, LineServer.Handler handler) {
+    this.statusRegistry = statusRegistry;
+    this.port = port;
+    this.handler = handler;
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (true) {
+        Thread.sleep(CHECK_INTERVAL);
+        var grant = statusRegistry.replication().grant();
+        listenOn(grant == null ? null : grant.podGateway());
+      }
+    } catch (InterruptedException stopped) {
+      listenOn(null);
     }
+  }
 
-    @Override
-    public void run() {
-        try {
-            while (true) {
-                Thread.sleep(CHECK_INTERVAL);
-                var grant = statusRegistry.replication().grant();
-                listenOn(grant == null ? null : grant.podGateway());
-            }
-        } catch (InterruptedException stopped) {
-            listenOn(null);
-        }
+  private void listenOn(@Nullable IpAddress address) {
+    if (Objects.equals(address, bound)) {
+      return;
     }
+    if (server != null) {
+      server.close();
+    }
+    server = null;
+    bound = null;
+    try {
+      if (address != null) {
+        var local = InetAddress.ofLiteral(address.toString());
+        server = LineServer.open(local, port, this::accepts, handler);
+        bound = address;
+      }
+      statusRegistry.problems().clear(WARNING_KEY);
+    } catch (IOException failed) {
+      statusRegistry
+          .problems()
+          .set(
+              WARNING_KEY,
+              Problem.warning("cloud pods cannot read the metrics: " + failed.getMessage()));
+    }
+  }
 
-    private void listenOn(@Nullable IpAddress address) {
-        if (Objects.equals(address, bound)) {
-            return;
-        }
-        if (server != null) {
-            server.close();
-        }
-        server = null;
-        bound = null;
-        try {
-            if (address != null) {
-                var local = InetAddress.ofLiteral(address.toString());
-                server = LineServer.open(local, port, this::accepts, handler);
-                bound = address;
-            }
-            statusRegistry.problems().clear(WARNING_KEY);
-        } catch (IOException failed) {
-            statusRegistry
-                    .problems()
-                    .set(
-                            WARNING_KEY,
-                            Problem.warning(
-                                    "cloud pods cannot read the metrics: " + failed.getMessage()));
-        }
-    }
+  private boolean accepts(InetAddress client) {
+    var state = statusRegistry.viewAndPlan();
+    return state != null && isCloudPod(state.view(), IpAddress.of(client.getAddress()));
+  }
 
-    private boolean accepts(InetAddress client) {
-        var state = statusRegistry.viewAndPlan();
-        return state != null && isCloudPod(state.view(), IpAddress.of(client.getAddress()));
+  private static boolean isCloudPod(View view, IpAddress client) {
+    var settings = view.fabricSettings();
+    if (settings == null) {
+      return false;
     }
-
-    private static boolean isCloudPod(View view, IpAddress client) {
-        var settings = view.fabricSettings();
-        if (settings == null) {
-            return false;
-        }
-        var connectorPods =
-                settings.connectors().keySet().stream()
-                        .flatMap(node -> Stream.ofNullable(view.grant(node)))
-                        .flatMap(grant -> grant.payload().podCidrs().stream());
-        return Stream.concat(settings.cloud().pods().stream(), connectorPods)
-                .anyMatch(cidr -> cidr.contains(client));
-    }
+    var connectorPods =
+        settings.connectors().keySet().stream()
+            .flatMap(node -> Stream.ofNullable(view.grant(node)))
+            .flatMap(grant -> grant.payload().podCidrs().stream());
+    return Stream.concat(settings.cloud().pods().stream(), connectorPods)
+        .anyMatch(cidr -> cidr.contains(client));
+  }
 }

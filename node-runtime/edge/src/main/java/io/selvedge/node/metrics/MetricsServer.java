@@ -24,138 +24,133 @@ import org.slf4j.LoggerFactory;
  * server is read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
-    private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
+  private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
+  private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
 
-    /**
-     * The maximum number of reasons in a {@code /readyz} response. Further reasons are only
-     * counted.
-     */
-    private static final int REASONS_MAX = 20;
+  /**
+   * The maximum number of reasons in a {@code /readyz} response. Further reasons are only counted.
+   */
+  private static final int REASONS_MAX = 20;
 
-    private final StatusRegistry statusRegistry;
-    private final Supplier<SortedMap<String, Duration>> hung;
-    private final Supplier<NodeMetrics> source;
-    private @Nullable NodeMetrics metrics;
-    private @Nullable LineServer server;
-    private @Nullable Thread cloudPods;
+  private final StatusRegistry statusRegistry;
+  private final Supplier<SortedMap<String, Duration>> hung;
+  private final Supplier<NodeMetrics> source;
+  private @Nullable NodeMetrics metrics;
+  private @Nullable LineServer server;
+  private @Nullable Thread cloudPods;
 
-    /**
-     * Creates a server that does not listen on a port yet.
-     *
-     * @param hung returns the hung components, each with the time since its last heartbeat
-     * @param source creates the metrics; called on the first request for them, which never comes on
-     *     most edge nodes
-     */
-    public MetricsServer(
-            StatusRegistry statusRegistry,
-            Supplier<SortedMap<String, Duration>> hung,
-            Supplier<NodeMetrics> source) {
-        this.statusRegistry = statusRegistry;
-        this.hung = hung;
-        this.source = source;
+  /**
+   * Creates a server that does not listen on a port yet.
+   *
+   * @param hung returns the hung components, each with the time since its last heartbeat
+   * @param source creates the metrics; called on the first request for them, which never comes on
+   *     most edge nodes
+   */
+  public MetricsServer(
+      StatusRegistry statusRegistry,
+      Supplier<SortedMap<String, Duration>> hung,
+      Supplier<NodeMetrics> source) {
+    this.statusRegistry = statusRegistry;
+    this.hung = hung;
+    this.source = source;
+  }
+
+  /**
+   * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an
+   * error if the port is in use.
+   */
+  public synchronized void listen(int port) {
+    if (port == 0) {
+      return;
     }
-
-    /**
-     * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an
-     * error if the port is in use.
-     */
-    public synchronized void listen(int port) {
-        if (port == 0) {
-            return;
-        }
-        try {
-            server = LineServer.open(port, LineServer.Handler.of(this::answer));
-        } catch (IOException taken) {
-            LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
-        }
+    try {
+      server = LineServer.open(port, LineServer.Handler.of(this::answer));
+    } catch (IOException taken) {
+      LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
     }
+  }
 
-    /** Starts serving pods in the cloud, on the given port of the node's pod gateway address. */
-    public synchronized void listenForCloudPods(int port) {
-        var handler = LineServer.Handler.of(this::answer);
-        cloudPods =
-                Thread.ofVirtual()
-                        .name("metrics-address")
-                        .start(new CloudPodMetricsListener(statusRegistry, port, handler));
-    }
+  /** Starts serving pods in the cloud, on the given port of the node's pod gateway address. */
+  public synchronized void listenForCloudPods(int port) {
+    var handler = LineServer.Handler.of(this::answer);
+    cloudPods =
+        Thread.ofVirtual()
+            .name("metrics-address")
+            .start(new CloudPodMetricsListener(statusRegistry, port, handler));
+  }
 
-    /** Returns whether a line is an HTTP request line. */
-    public static boolean isRequest(String line) {
-        return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
-    }
+  /** Returns whether a line is an HTTP request line. */
+  public static boolean isRequest(String line) {
+    return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
+  }
 
-    /** Returns the complete HTTP response to a request line. */
-    public String answer(String line) {
-        var message = line.split(" ", -1);
-        if (message.length != 3 || !message[0].equals("GET")) {
-            return answer(
-                    "405 Method Not Allowed\r\nAllow: GET", TEXT_PLAIN, "only GET is supported\n");
-        }
-        return switch (message[1].replaceFirst("\\?.*", "")) {
-            case "/metrics" -> answer("200 OK", PrometheusWriter.CONTENT_TYPE, metrics());
-            case "/healthz" -> answer(hung.get());
-            case "/readyz" -> answer(LocalNodeHealth.of(statusRegistry));
-            default ->
-                    answer(
-                            "404 Not Found",
-                            TEXT_PLAIN,
-                            "not found; the available paths are /metrics, /healthz and /readyz\n");
-        };
+  /** Returns the complete HTTP response to a request line. */
+  public String answer(String line) {
+    var message = line.split(" ", -1);
+    if (message.length != 3 || !message[0].equals("GET")) {
+      return answer("405 Method Not Allowed\r\nAllow: GET", TEXT_PLAIN, "only GET is supported\n");
     }
+    return switch (message[1].replaceFirst("\\?.*", "")) {
+      case "/metrics" -> answer("200 OK", PrometheusWriter.CONTENT_TYPE, metrics());
+      case "/healthz" -> answer(hung.get());
+      case "/readyz" -> answer(LocalNodeHealth.of(statusRegistry));
+      default ->
+          answer(
+              "404 Not Found",
+              TEXT_PLAIN,
+              "not found; the available paths are /metrics, /healthz and /readyz\n");
+    };
+  }
 
-    /** Returns all metrics in the Prometheus text format, without HTTP headers. */
-    public String metrics() {
-        return lazyMetrics().text();
-    }
+  /** Returns all metrics in the Prometheus text format, without HTTP headers. */
+  public String metrics() {
+    return lazyMetrics().text();
+  }
 
-    private synchronized NodeMetrics lazyMetrics() {
-        var known = metrics;
-        if (known == null) {
-            known = source.get();
-            metrics = known;
-        }
-        return known;
+  private synchronized NodeMetrics lazyMetrics() {
+    var known = metrics;
+    if (known == null) {
+      known = source.get();
+      metrics = known;
     }
+    return known;
+  }
 
-    private static String answer(SortedMap<String, Duration> hungComponents) {
-        return hungComponents.isEmpty()
-                ? answer("200 OK", TEXT_PLAIN, "ok\n")
-                : unavailable(
-                        "no recent heartbeat from the components "
-                                + hungComponents.keySet()
-                                + "\n");
-    }
+  private static String answer(SortedMap<String, Duration> hungComponents) {
+    return hungComponents.isEmpty()
+        ? answer("200 OK", TEXT_PLAIN, "ok\n")
+        : unavailable("no recent heartbeat from the components " + hungComponents.keySet() + "\n");
+  }
 
-    private String answer(LocalNodeHealth own) {
-        var label = lower(own.health()) + "\n";
-        if (own.health() == PathHealth.HEALTHY) {
-            return statusRegistry.dnsState() instanceof DnsServerState.Starting
-                    ? unavailable("the DNS server has not started yet\n")
-                    : answer("200 OK", TEXT_PLAIN, label);
-        }
-        var body = new StringBuilder(label);
-        own.problems().stream().limit(REASONS_MAX).forEach(each -> body.append(each).append('\n'));
-        int more = own.problems().size() - REASONS_MAX;
-        return unavailable(body + (more > 0 ? "and %d more\n".formatted(more) : ""));
+  private String answer(LocalNodeHealth own) {
+    var label = lower(own.health()) + "\n";
+    if (own.health() == PathHealth.HEALTHY) {
+      return statusRegistry.dnsState() instanceof DnsServerState.Starting
+          ? unavailable("the DNS server has not started yet\n")
+          : answer("200 OK", TEXT_PLAIN, label);
     }
+    var body = new StringBuilder(label);
+    own.problems().stream().limit(REASONS_MAX).forEach(each -> body.append(each).append('\n'));
+    int more = own.problems().size() - REASONS_MAX;
+    return unavailable(body + (more > 0 ? "and %d more\n".formatted(more) : ""));
+  }
 
-    @Override
-    public synchronized void close() {
-        if (cloudPods != null) {
-            cloudPods.interrupt();
-        }
-        if (server != null) {
-            server.close();
-        }
+  @Override
+  public synchronized void close() {
+    if (cloudPods != null) {
+      cloudPods.interrupt();
     }
+    if (server != null) {
+      server.close();
+    }
+  }
 
-    private static String unavailable(String body) {
-        return answer("503 Service Unavailable", TEXT_PLAIN, body);
-    }
+  private static String unavailable(String body) {
+    return answer("503 Service Unavailable", TEXT_PLAIN, body);
+  }
 
-    private static String answer(String status, String type, String body) {
-        return "HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
-                .formatted(status, type, body.getBytes(StandardCharsets.UTF_8).length, body);
-    }
+  private static String answer(String status, String type, String body) {
+    return "HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
+        .formatted(status, type, body.getBytes(StandardCharsets.UTF_8).length, body);
+  }
 }

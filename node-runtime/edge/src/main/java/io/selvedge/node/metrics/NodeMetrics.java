@@ -51,325 +51,317 @@ import org.slf4j.LoggerFactory;
  *     name
  */
 public record NodeMetrics(
-        StatusRegistry statusRegistry,
-        DriverOperationCounter ledger,
-        ProbeCounts probes,
-        DropCounters drops,
-        CertificateDates certificates,
-        Supplier<SortedMap<String, Duration>> uptimes) {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
-    private static final NftCounter NONE = new NftCounter(0, 0);
+    StatusRegistry statusRegistry,
+    DriverOperationCounter ledger,
+    ProbeCounts probes,
+    DropCounters drops,
+    CertificateDates certificates,
+    Supplier<SortedMap<String, Duration>> uptimes) {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
+  private static final NftCounter NONE = new NftCounter(0, 0);
 
-    /**
-     * The source and destination of denied packets, each as a node name if known and as a prefix
-     * otherwise.
-     */
-    private record SourceDestination(String from, String to) {}
+  /**
+   * The source and destination of denied packets, each as a node name if known and as a prefix
+   * otherwise.
+   */
+  private record SourceDestination(String from, String to) {}
 
-    /** Returns all metrics in the Prometheus text format. */
-    String text() {
-        var text = new PrometheusWriter();
-        node(text);
-        tunnels(text);
-        host(text);
-        gossip(text);
-        RemoteClusterMetrics.write(text, statusRegistry, Instant.now());
-        translatedPackets(text);
-        intent(text);
-        dns(text);
-        queues(text);
-        text.family(Metric.CHANGE_TO_KERNEL_SECONDS)
-                .add(statusRegistry.changeLatencies().toKernel());
-        text.family(Metric.CONVERGENCE_DURATION_SECONDS)
-                .add(statusRegistry.changeLatencies().toHealthy());
-        policies(text);
-        certificates(text);
-        return text.toString();
+  /** Returns all metrics in the Prometheus text format. */
+  String text() {
+    var text = new PrometheusWriter();
+    node(text);
+    tunnels(text);
+    host(text);
+    gossip(text);
+    RemoteClusterMetrics.write(text, statusRegistry, Instant.now());
+    translatedPackets(text);
+    intent(text);
+    dns(text);
+    queues(text);
+    text.family(Metric.CHANGE_TO_KERNEL_SECONDS).add(statusRegistry.changeLatencies().toKernel());
+    text.family(Metric.CONVERGENCE_DURATION_SECONDS)
+        .add(statusRegistry.changeLatencies().toHealthy());
+    policies(text);
+    certificates(text);
+    return text.toString();
+  }
+
+  private void node(PrometheusWriter text) {
+    text.family(Metric.HEALTH);
+    addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
+    text.family(Metric.READY)
+        .add(LocalNodeHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
+    text.family(Metric.FAULT);
+    statusRegistry.problems().faults().keySet().forEach(part -> text.add(1, part));
+    text.family(Metric.UPTIME_SECONDS);
+    uptimes.get().forEach((name, uptime) -> text.add(uptime.toMillis() / 1e3, name));
+  }
+
+  private void tunnels(PrometheusWriter text) {
+    var paths = statusRegistry.paths().peers().values();
+    text.family(Metric.TUNNELS);
+    addAll(text, PeerPath.State.values(), count(paths, PeerPath::state));
+    text.family(Metric.TUNNELS_BY_PATH);
+    addAll(text, PeerPath.PathType.values(), count(paths, PeerPath::type));
+    var tunnels = statusRegistry.tunnels();
+    var expected = tunnels.health().values().stream().filter(each -> !each.isIdleSpare()).toList();
+    text.family(Metric.TUNNELS_BY_HEALTH);
+    addAll(text, PathHealth.values(), count(expected, PeerHealth::health));
+    text.family(Metric.TUNNEL_UP);
+    expected.forEach(known -> text.add(known.health() == PathHealth.HEALTHY, known.peer()));
+    text.family(Metric.TUNNEL_POST_QUANTUM);
+    paths.stream()
+        .filter(path -> !path.ikeIds().isEmpty())
+        .forEach(path -> text.add(path.details().postQuantum(), path.peer()));
+    text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
+    tunnels
+        .lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
+        .forEach((peer, at) -> text.add(seconds(at), peer));
+    var measured =
+        tunnels.health().values().stream().filter(each -> each.quality().isMeasured()).toList();
+    text.family(Metric.TUNNEL_ROUND_TRIP_SECONDS);
+    measured.forEach(each -> text.add(each.quality().roundTripMillis() / 1e3, each.peer()));
+    text.family(Metric.TUNNEL_LOSS_RATIO);
+    measured.forEach(each -> text.add(each.quality().loss(), each.peer()));
+    offlineEdges(text);
+    uplinks(text);
+    text.family(Metric.PROBES_TOTAL);
+    probes.forEach((use, result, count) -> text.add(count, use, result));
+  }
+
+  private void offlineEdges(PrometheusWriter text) {
+    text.family(Metric.PEER_OFFLINE);
+    var offline = statusRegistry.offlineEdges();
+    var state = statusRegistry.viewAndPlan();
+    if (state == null || offline.since().isEmpty()) {
+      return;
     }
-
-    private void node(PrometheusWriter text) {
-        text.family(Metric.HEALTH);
-        addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
-        text.family(Metric.READY)
-                .add(LocalNodeHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
-        text.family(Metric.FAULT);
-        statusRegistry.problems().faults().keySet().forEach(part -> text.add(1, part));
-        text.family(Metric.UPTIME_SECONDS);
-        uptimes.get().forEach((name, uptime) -> text.add(uptime.toMillis() / 1e3, name));
+    var edges =
+        state
+            .view()
+            .nodeGrants()
+            .filter(NodeGrant::isEdge)
+            .collect(Collectors.partitioningBy(edge -> offline.since().containsKey(edge.name())));
+    var online =
+        edges.getOrDefault(false, List.of()).stream()
+            .map(NodeGrant::site)
+            .collect(Collectors.toSet());
+    for (var edge : edges.getOrDefault(true, List.of())) {
+      text.add(
+          1,
+          edge.name(),
+          edge.site(),
+          online.contains(edge.site()) ? "node" : "site",
+          String.valueOf(offline.expected().contains(edge.name())));
     }
+  }
 
-    private void tunnels(PrometheusWriter text) {
-        var paths = statusRegistry.paths().peers().values();
-        text.family(Metric.TUNNELS);
-        addAll(text, PeerPath.State.values(), count(paths, PeerPath::state));
-        text.family(Metric.TUNNELS_BY_PATH);
-        addAll(text, PeerPath.PathType.values(), count(paths, PeerPath::type));
-        var tunnels = statusRegistry.tunnels();
-        var expected =
-                tunnels.health().values().stream().filter(each -> !each.isIdleSpare()).toList();
-        text.family(Metric.TUNNELS_BY_HEALTH);
-        addAll(text, PathHealth.values(), count(expected, PeerHealth::health));
-        text.family(Metric.TUNNEL_UP);
-        expected.forEach(known -> text.add(known.health() == PathHealth.HEALTHY, known.peer()));
-        text.family(Metric.TUNNEL_POST_QUANTUM);
-        paths.stream()
-                .filter(path -> !path.ikeIds().isEmpty())
-                .forEach(path -> text.add(path.details().postQuantum(), path.peer()));
-        text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
-        tunnels.lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
-                .forEach((peer, at) -> text.add(seconds(at), peer));
-        var measured =
-                tunnels.health().values().stream()
-                        .filter(each -> each.quality().isMeasured())
-                        .toList();
-        text.family(Metric.TUNNEL_ROUND_TRIP_SECONDS);
-        measured.forEach(each -> text.add(each.quality().roundTripMillis() / 1e3, each.peer()));
-        text.family(Metric.TUNNEL_LOSS_RATIO);
-        measured.forEach(each -> text.add(each.quality().loss(), each.peer()));
-        offlineEdges(text);
-        uplinks(text);
-        text.family(Metric.PROBES_TOTAL);
-        probes.forEach((use, result, count) -> text.add(count, use, result));
+  private void uplinks(PrometheusWriter text) {
+    var uplinks = statusRegistry.uplinks();
+    text.family(Metric.UPLINK);
+    uplinks.forEach(uplink -> text.add(1, uplink.device(), EnumNames.lower(uplink.use())));
+    text.family(Metric.UPLINK_USED_BYTES);
+    uplinks.forEach(uplink ->
+        Stream.ofNullable(uplink.usage())
+            .forEach(usage -> text.add(usage.bytes(), uplink.device())));
+    text.family(Metric.UPLINK_BUDGET_BYTES);
+    uplinks.forEach(uplink ->
+        Stream.ofNullable(uplink.budget())
+            .forEach(budget -> text.add(budget.bytes(), uplink.device())));
+  }
+
+  private void host(PrometheusWriter text) {
+    var dropped = dropped();
+    text.family(Metric.FILTER_DROPPED_PACKETS_TOTAL);
+    dropped.forEach((reason, count) -> text.add(count.packets(), reason));
+    text.family(Metric.FILTER_DROPPED_BYTES_TOTAL);
+    dropped.forEach((reason, count) -> text.add(count.bytes(), reason));
+    text.family(Metric.FILTER_DENIED_PACKETS_TOTAL);
+    if (dropped.getOrDefault("pair", NONE).packets() > 0) {
+      deniedPackets().forEach((pair, packets) -> text.add(packets, pair.from(), pair.to()));
     }
-
-    private void offlineEdges(PrometheusWriter text) {
-        text.family(Metric.PEER_OFFLINE);
-        var offline = statusRegistry.offlineEdges();
-        var state = statusRegistry.viewAndPlan();
-        if (state == null || offline.since().isEmpty()) {
-            return;
-        }
-        var edges =
-                state.view()
-                        .nodeGrants()
-                        .filter(NodeGrant::isEdge)
-                        .collect(
-                                Collectors.partitioningBy(
-                                        edge -> offline.since().containsKey(edge.name())));
-        var online =
-                edges.getOrDefault(false, List.of()).stream()
-                        .map(NodeGrant::site)
-                        .collect(Collectors.toSet());
-        for (var edge : edges.getOrDefault(true, List.of())) {
-            text.add(
-                    1,
-                    edge.name(),
-                    edge.site(),
-                    online.contains(edge.site()) ? "node" : "site",
-                    String.valueOf(offline.expected().contains(edge.name())));
-        }
+    var conntrack = Optional.ofNullable(ConntrackUsage.read());
+    text.family(Metric.CONNTRACK_ENTRIES);
+    conntrack.ifPresent(table -> text.add(table.entries()));
+    text.family(Metric.CONNTRACK_ENTRIES_LIMIT);
+    conntrack.ifPresent(table -> text.add(table.limit()));
+    var heap = Optional.ofNullable(statusRegistry.heap());
+    text.family(Metric.HEAP_LIVE_BYTES);
+    heap.ifPresent(usage -> text.add(usage.live()));
+    text.family(Metric.HEAP_LIMIT_BYTES);
+    text.add(Runtime.getRuntime().maxMemory());
+    text.family(Metric.CAPACITY_USED_RATIO);
+    var capacity = Capacity.of(statusRegistry);
+    if (capacity != null) {
+      text.add(capacity.nodes() / (double) capacity.maxNodes(), "nodes");
+      text.add(capacity.tunnels() / (double) capacity.maxTunnels(), "tunnels");
     }
+    text.family(Metric.POD_ADDRESSES);
+    statusRegistry.podAddresses().forEach((state, count) -> text.add(count, state));
+    text.family(Metric.OPERATIONS_TOTAL);
+    ledger.entries().forEach((driver, entry) -> text.add(entry.count(), driver));
+  }
 
-    private void uplinks(PrometheusWriter text) {
-        var uplinks = statusRegistry.uplinks();
-        text.family(Metric.UPLINK);
-        uplinks.forEach(uplink -> text.add(1, uplink.device(), EnumNames.lower(uplink.use())));
-        text.family(Metric.UPLINK_USED_BYTES);
-        uplinks.forEach(uplink ->
-                Stream.ofNullable(uplink.usage())
-                        .forEach(usage -> text.add(usage.bytes(), uplink.device())));
-        text.family(Metric.UPLINK_BUDGET_BYTES);
-        uplinks.forEach(uplink ->
-                Stream.ofNullable(uplink.budget())
-                        .forEach(budget -> text.add(budget.bytes(), uplink.device())));
+  private void translatedPackets(PrometheusWriter text) {
+    text.family(Metric.CLUSTER_TRANSLATED_PACKETS_TOTAL);
+    var state = statusRegistry.viewAndPlan();
+    try {
+      if (state != null && state.view().clusterSet().translation().translates()) {
+        drops.translatedPackets().forEach((direction, count) -> text.add(count, direction));
+      }
+    } catch (IOException unreadable) {
+      LOG.debug("failed to read the translation counters", unreadable);
     }
+  }
 
-    private void host(PrometheusWriter text) {
-        var dropped = dropped();
-        text.family(Metric.FILTER_DROPPED_PACKETS_TOTAL);
-        dropped.forEach((reason, count) -> text.add(count.packets(), reason));
-        text.family(Metric.FILTER_DROPPED_BYTES_TOTAL);
-        dropped.forEach((reason, count) -> text.add(count.bytes(), reason));
-        text.family(Metric.FILTER_DENIED_PACKETS_TOTAL);
-        if (dropped.getOrDefault("pair", NONE).packets() > 0) {
-            deniedPackets().forEach((pair, packets) -> text.add(packets, pair.from(), pair.to()));
-        }
-        var conntrack = Optional.ofNullable(ConntrackUsage.read());
-        text.family(Metric.CONNTRACK_ENTRIES);
-        conntrack.ifPresent(table -> text.add(table.entries()));
-        text.family(Metric.CONNTRACK_ENTRIES_LIMIT);
-        conntrack.ifPresent(table -> text.add(table.limit()));
-        var heap = Optional.ofNullable(statusRegistry.heap());
-        text.family(Metric.HEAP_LIVE_BYTES);
-        heap.ifPresent(usage -> text.add(usage.live()));
-        text.family(Metric.HEAP_LIMIT_BYTES);
-        text.add(Runtime.getRuntime().maxMemory());
-        text.family(Metric.CAPACITY_USED_RATIO);
-        var capacity = Capacity.of(statusRegistry);
-        if (capacity != null) {
-            text.add(capacity.nodes() / (double) capacity.maxNodes(), "nodes");
-            text.add(capacity.tunnels() / (double) capacity.maxTunnels(), "tunnels");
-        }
-        text.family(Metric.POD_ADDRESSES);
-        statusRegistry.podAddresses().forEach((state, count) -> text.add(count, state));
-        text.family(Metric.OPERATIONS_TOTAL);
-        ledger.entries().forEach((driver, entry) -> text.add(entry.count(), driver));
+  private SortedMap<String, NftCounter> dropped() {
+    var dropped = new TreeMap<String, NftCounter>();
+    try {
+      drops.read().forEach((counter, count) -> dropped.put(counter.replace("_dropped", ""), count));
+    } catch (IOException unreadable) {
+      LOG.debug("failed to read the firewall's drop counters", unreadable);
     }
+    return dropped;
+  }
 
-    private void translatedPackets(PrometheusWriter text) {
-        text.family(Metric.CLUSTER_TRANSLATED_PACKETS_TOTAL);
-        var state = statusRegistry.viewAndPlan();
-        try {
-            if (state != null && state.view().clusterSet().translation().translates()) {
-                drops.translatedPackets().forEach((direction, count) -> text.add(count, direction));
+  /**
+   * Returns the number of denied packets by source and destination, summed over all prefixes of
+   * each node.
+   */
+  private Map<SourceDestination, Long> deniedPackets() {
+    var packets = new HashMap<SourceDestination, Long>();
+    var owners = new HashMap<Cidr, String>();
+    var state = statusRegistry.viewAndPlan();
+    Function<Cidr, String> owner =
+        prefix -> state == null ? prefix.toString() : state.owner(prefix);
+    try {
+      drops
+          .deniedPairs()
+          .forEach((prefixes, count) -> {
+            var pair =
+                new SourceDestination(
+                    owners.computeIfAbsent(prefixes.from(), owner),
+                    owners.computeIfAbsent(prefixes.to(), owner));
+            packets.merge(pair, count.packets(), Long::sum);
+          });
+    } catch (IOException unreadable) {
+      LOG.debug("failed to read the firewall's counters of denied packets", unreadable);
+    }
+    return packets;
+  }
+
+  private boolean runsAuthority() {
+    var state = statusRegistry.viewAndPlan();
+    var own = state == null ? null : state.ownGrant();
+    return own != null && own.hasAuthority();
+  }
+
+  private void gossip(PrometheusWriter text) {
+    var fabric = statusRegistry.replication();
+    var gossiped = fabric.gossipStats();
+    text.family(Metric.RECORDS).add(gossiped.records());
+    text.family(Metric.RECORDS_BYTES).add(gossiped.recordBytes());
+    text.family(Metric.GOSSIP_IN_SYNC).add(fabric.inSync());
+    text.family(Metric.CLOUD_REACHABLE).add(fabric.cloudReachable() || runsAuthority());
+    text.family(Metric.GOSSIP_DATAGRAMS_TOTAL).add(gossiped.sent(), "sent");
+    text.add(gossiped.received(), "received");
+    text.family(Metric.GOSSIP_BYTES_TOTAL).add(gossiped.sentBytes(), "sent");
+    text.add(gossiped.receivedBytes(), "received");
+    text.family(Metric.GOSSIP_REJECTED_TOTAL);
+    addAll(text, RejectionReason.values(), fabric.rejections());
+  }
+
+  private void intent(PrometheusWriter text) {
+    var source = statusRegistry.intentSource();
+    text.family(Metric.INTENT_UNCONFIRMED_OBJECTS);
+    source.ifPresent(state -> text.add(state.unconfirmedObjects()));
+    text.family(Metric.INTENT_UNREADABLE);
+    source.ifPresent(state -> text.add(state.unreadable()));
+  }
+
+  private void dns(PrometheusWriter text) {
+    var dnsServer =
+        statusRegistry.dnsState() instanceof DnsServerState.Running running ? running : null;
+    var counts = dnsServer == null ? new DnsCounters() : dnsServer.server().counts();
+    text.family(Metric.DNS_RESPONSES_TOTAL);
+    for (var origin : DnsResponseSource.values()) {
+      for (var rcode : Rcode.values()) {
+        text.add(counts.of(origin, rcode), origin.toString(), rcode.name());
+      }
+    }
+    text.family(Metric.DNS_SHED_TOTAL);
+    for (var why : DnsCounters.DropReason.values()) {
+      text.add(counts.of(why), why.toString());
+    }
+    text.family(Metric.DNS_GAP_SECONDS).add(statusRegistry.dnsGapSeconds());
+    text.family(Metric.DNS_UPSTREAM);
+    if (dnsServer != null) {
+      dnsServer
+          .condition()
+          .upstreams()
+          .forEach((upstream, is) -> {
+            for (var state : UpstreamServers.State.values()) {
+              text.add(state == is, ResolvConfReader.text(upstream), state.toString());
             }
-        } catch (IOException unreadable) {
-            LOG.debug("failed to read the translation counters", unreadable);
-        }
+          });
     }
+  }
 
-    private SortedMap<String, NftCounter> dropped() {
-        var dropped = new TreeMap<String, NftCounter>();
-        try {
-            drops.read()
-                    .forEach((counter, count) ->
-                            dropped.put(counter.replace("_dropped", ""), count));
-        } catch (IOException unreadable) {
-            LOG.debug("failed to read the firewall's drop counters", unreadable);
-        }
-        return dropped;
+  private void queues(PrometheusWriter text) {
+    var backlogs = statusRegistry.backlogs();
+    var outbox = statusRegistry.reports().outbox();
+    if (outbox != null) {
+      backlogs.put("outbox", new QueueStats(outbox.depth(), outbox.dropped()));
     }
+    text.family(Metric.QUEUE_LENGTH);
+    backlogs.forEach((queue, backlog) -> text.add(backlog.length(), queue));
+    text.family(Metric.QUEUE_SHED_TOTAL);
+    backlogs.forEach((queue, backlog) -> text.add(backlog.shed(), queue));
+    text.family(Metric.OUTBOX_OLDEST_TIMESTAMP_SECONDS);
+    if (outbox != null && outbox.oldest() != null) {
+      text.add(seconds(outbox.oldest()));
+    }
+  }
 
-    /**
-     * Returns the number of denied packets by source and destination, summed over all prefixes of
-     * each node.
-     */
-    private Map<SourceDestination, Long> deniedPackets() {
-        var packets = new HashMap<SourceDestination, Long>();
-        var owners = new HashMap<Cidr, String>();
-        var state = statusRegistry.viewAndPlan();
-        Function<Cidr, String> owner =
-                prefix -> state == null ? prefix.toString() : state.owner(prefix);
-        try {
-            drops.deniedPairs()
-                    .forEach((prefixes, count) -> {
-                        var pair =
-                                new SourceDestination(
-                                        owners.computeIfAbsent(prefixes.from(), owner),
-                                        owners.computeIfAbsent(prefixes.to(), owner));
-                        packets.merge(pair, count.packets(), Long::sum);
-                    });
-        } catch (IOException unreadable) {
-            LOG.debug("failed to read the firewall's counters of denied packets", unreadable);
-        }
-        return packets;
-    }
+  private void policies(PrometheusWriter text) {
+    var state = statusRegistry.policyState();
+    text.family(Metric.POLICY_ENFORCING).add(state.isEnforcing());
+    text.family(Metric.POLICY_PUBLISHED_TIMESTAMP_SECONDS);
+    Stream.ofNullable(state.publishedAt()).forEach(at -> text.add(seconds(at)));
+    text.family(Metric.POLICY_ISOLATED_PODS).add(state.isolatedPods());
+    text.family(Metric.POLICY_CLOSED_PODS).add(state.closedPorts().size());
+    text.family(Metric.POLICY_DENIED_PACKETS_TOTAL);
+    statusRegistry.policyDrops().forEach((reason, packets) -> text.add(packets, reason));
+    text.family(Metric.POLICY_ERRORS_TOTAL).add(state.errors());
+    text.family(Metric.POLICY_CHANGE_TO_KERNEL_SECONDS)
+        .add(statusRegistry.policyLatencies().histogram());
+  }
 
-    private boolean runsAuthority() {
-        var state = statusRegistry.viewAndPlan();
-        var own = state == null ? null : state.ownGrant();
-        return own != null && own.hasAuthority();
-    }
+  private void certificates(PrometheusWriter text) {
+    var known = certificates.current();
+    text.family(Metric.CERTIFICATE_ISSUED_TIMESTAMP_SECONDS);
+    known.forEach((name, dates) -> text.add(seconds(dates.issued()), name));
+    text.family(Metric.CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS);
+    known.forEach((name, dates) -> text.add(seconds(dates.expires()), name));
+  }
 
-    private void gossip(PrometheusWriter text) {
-        var fabric = statusRegistry.replication();
-        var gossiped = fabric.gossipStats();
-        text.family(Metric.RECORDS).add(gossiped.records());
-        text.family(Metric.RECORDS_BYTES).add(gossiped.recordBytes());
-        text.family(Metric.GOSSIP_IN_SYNC).add(fabric.inSync());
-        text.family(Metric.CLOUD_REACHABLE).add(fabric.cloudReachable() || runsAuthority());
-        text.family(Metric.GOSSIP_DATAGRAMS_TOTAL).add(gossiped.sent(), "sent");
-        text.add(gossiped.received(), "received");
-        text.family(Metric.GOSSIP_BYTES_TOTAL).add(gossiped.sentBytes(), "sent");
-        text.add(gossiped.receivedBytes(), "received");
-        text.family(Metric.GOSSIP_REJECTED_TOTAL);
-        addAll(text, RejectionReason.values(), fabric.rejections());
-    }
+  private static <T, K> Map<K, Long> count(Collection<T> all, Function<T, K> kind) {
+    return all.stream().collect(Collectors.groupingBy(kind, Collectors.counting()));
+  }
 
-    private void intent(PrometheusWriter text) {
-        var source = statusRegistry.intentSource();
-        text.family(Metric.INTENT_UNCONFIRMED_OBJECTS);
-        source.ifPresent(state -> text.add(state.unconfirmedObjects()));
-        text.family(Metric.INTENT_UNREADABLE);
-        source.ifPresent(state -> text.add(state.unreadable()));
+  /**
+   * Adds one sample for every enum value, with a count of 0 for values that do not occur. Otherwise
+   * their series would be missing, and alerts on a missing series never fire.
+   */
+  private static <K extends Enum<K>> void addAll(
+      PrometheusWriter text, K[] kinds, Map<K, Long> counts) {
+    for (var kind : kinds) {
+      var name = EnumNames.kebab(kind);
+      text.add(counts.getOrDefault(kind, 0L), name);
     }
+  }
 
-    private void dns(PrometheusWriter text) {
-        var dnsServer =
-                statusRegistry.dnsState() instanceof DnsServerState.Running running
-                        ? running
-                        : null;
-        var counts = dnsServer == null ? new DnsCounters() : dnsServer.server().counts();
-        text.family(Metric.DNS_RESPONSES_TOTAL);
-        for (var origin : DnsResponseSource.values()) {
-            for (var rcode : Rcode.values()) {
-                text.add(counts.of(origin, rcode), origin.toString(), rcode.name());
-            }
-        }
-        text.family(Metric.DNS_SHED_TOTAL);
-        for (var why : DnsCounters.DropReason.values()) {
-            text.add(counts.of(why), why.toString());
-        }
-        text.family(Metric.DNS_GAP_SECONDS).add(statusRegistry.dnsGapSeconds());
-        text.family(Metric.DNS_UPSTREAM);
-        if (dnsServer != null) {
-            dnsServer
-                    .condition()
-                    .upstreams()
-                    .forEach((upstream, is) -> {
-                        for (var state : UpstreamServers.State.values()) {
-                            text.add(
-                                    state == is, ResolvConfReader.text(upstream), state.toString());
-                        }
-                    });
-        }
-    }
-
-    private void queues(PrometheusWriter text) {
-        var backlogs = statusRegistry.backlogs();
-        var outbox = statusRegistry.reports().outbox();
-        if (outbox != null) {
-            backlogs.put("outbox", new QueueStats(outbox.depth(), outbox.dropped()));
-        }
-        text.family(Metric.QUEUE_LENGTH);
-        backlogs.forEach((queue, backlog) -> text.add(backlog.length(), queue));
-        text.family(Metric.QUEUE_SHED_TOTAL);
-        backlogs.forEach((queue, backlog) -> text.add(backlog.shed(), queue));
-        text.family(Metric.OUTBOX_OLDEST_TIMESTAMP_SECONDS);
-        if (outbox != null && outbox.oldest() != null) {
-            text.add(seconds(outbox.oldest()));
-        }
-    }
-
-    private void policies(PrometheusWriter text) {
-        var state = statusRegistry.policyState();
-        text.family(Metric.POLICY_ENFORCING).add(state.isEnforcing());
-        text.family(Metric.POLICY_PUBLISHED_TIMESTAMP_SECONDS);
-        Stream.ofNullable(state.publishedAt()).forEach(at -> text.add(seconds(at)));
-        text.family(Metric.POLICY_ISOLATED_PODS).add(state.isolatedPods());
-        text.family(Metric.POLICY_CLOSED_PODS).add(state.closedPorts().size());
-        text.family(Metric.POLICY_DENIED_PACKETS_TOTAL);
-        statusRegistry.policyDrops().forEach((reason, packets) -> text.add(packets, reason));
-        text.family(Metric.POLICY_ERRORS_TOTAL).add(state.errors());
-        text.family(Metric.POLICY_CHANGE_TO_KERNEL_SECONDS)
-                .add(statusRegistry.policyLatencies().histogram());
-    }
-
-    private void certificates(PrometheusWriter text) {
-        var known = certificates.current();
-        text.family(Metric.CERTIFICATE_ISSUED_TIMESTAMP_SECONDS);
-        known.forEach((name, dates) -> text.add(seconds(dates.issued()), name));
-        text.family(Metric.CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS);
-        known.forEach((name, dates) -> text.add(seconds(dates.expires()), name));
-    }
-
-    private static <T, K> Map<K, Long> count(Collection<T> all, Function<T, K> kind) {
-        return all.stream().collect(Collectors.groupingBy(kind, Collectors.counting()));
-    }
-
-    /**
-     * Adds one sample for every enum value, with a count of 0 for values that do not occur.
-     * Otherwise their series would be missing, and alerts on a missing series never fire.
-     */
-    private static <K extends Enum<K>> void addAll(
-            PrometheusWriter text, K[] kinds, Map<K, Long> counts) {
-        for (var kind : kinds) {
-            var name = EnumNames.kebab(kind);
-            text.add(counts.getOrDefault(kind, 0L), name);
-        }
-    }
-
-    private static double seconds(Instant at) {
-        return at.toEpochMilli() / 1e3;
-    }
+  private static double seconds(Instant at) {
+    return at.toEpochMilli() / 1e3;
+  }
 }

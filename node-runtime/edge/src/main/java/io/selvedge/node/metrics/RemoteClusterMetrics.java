@@ -15,75 +15,71 @@ import java.util.stream.Stream;
 
 /** Renders the metrics about remote clusters. A node outside a cluster set has no samples. */
 final class RemoteClusterMetrics {
-    private RemoteClusterMetrics() {}
+  private RemoteClusterMetrics() {}
 
-    static void write(PrometheusWriter text, StatusRegistry statusRegistry, Instant now) {
-        var state = statusRegistry.viewAndPlan();
-        var all =
-                state == null
-                        ? List.<RemoteClusterStatus>of()
-                        : RemoteClusterStatus.ofNode(
-                                        state.view(),
-                                        state.self(),
-                                        statusRegistry.clusters().paths())
-                                .values();
-        var joined = all.stream().filter(each -> each.route() != null).toList();
-        text.family(Metric.CLUSTER_REACHABLE);
-        joined.forEach(each -> text.add(each.state() != State.DOWN, each.name()));
-        text.family(Metric.CLUSTER_EDGES);
-        for (var path : statusRegistry.clusters().paths().values()) {
-            if (!path.edges().isEmpty()) {
-                long direct = path.edges().stream().filter(RemoteEdgePath::isDirect).count();
-                text.add(direct, path.name(), "direct");
-                text.add(path.edges().size() - direct, path.name(), "relay");
-            }
-        }
-        text.family(Metric.CLUSTER_PATH);
-        for (var cluster : joined) {
-            for (var path : State.values()) {
-                text.add(cluster.state() == path, cluster.name(), EnumNames.lower(path));
-            }
-        }
-        text.family(Metric.CLUSTER_DATA_AGE_SECONDS);
-        joined.forEach(each ->
-                Stream.ofNullable(each.dataAge(now))
-                        .forEach(age -> text.add(age.toSeconds(), each.name())));
-        text.family(Metric.CLUSTER_UNTRUSTED);
-        all.stream()
-                .filter(each -> each.membership() != Membership.JOINED)
-                .forEach(each -> text.add(1, each.name(), EnumNames.lower(each.membership())));
-        services(text, statusRegistry, joined);
-        text.family(Metric.CLUSTER_REJECTED_TOTAL);
-        statusRegistry
-                .clusterRejections()
-                .counts()
-                .forEach((cluster, counts) ->
-                        counts.forEach((reason, count) ->
-                                text.add(count, cluster, EnumNames.kebab(reason))));
+  static void write(PrometheusWriter text, StatusRegistry statusRegistry, Instant now) {
+    var state = statusRegistry.viewAndPlan();
+    var all =
+        state == null
+            ? List.<RemoteClusterStatus>of()
+            : RemoteClusterStatus.ofNode(
+                    state.view(), state.self(), statusRegistry.clusters().paths())
+                .values();
+    var joined = all.stream().filter(each -> each.route() != null).toList();
+    text.family(Metric.CLUSTER_REACHABLE);
+    joined.forEach(each -> text.add(each.state() != State.DOWN, each.name()));
+    text.family(Metric.CLUSTER_EDGES);
+    for (var path : statusRegistry.clusters().paths().values()) {
+      if (!path.edges().isEmpty()) {
+        long direct = path.edges().stream().filter(RemoteEdgePath::isDirect).count();
+        text.add(direct, path.name(), "direct");
+        text.add(path.edges().size() - direct, path.name(), "relay");
+      }
     }
+    text.family(Metric.CLUSTER_PATH);
+    for (var cluster : joined) {
+      for (var path : State.values()) {
+        text.add(cluster.state() == path, cluster.name(), EnumNames.lower(path));
+      }
+    }
+    text.family(Metric.CLUSTER_DATA_AGE_SECONDS);
+    joined.forEach(each ->
+        Stream.ofNullable(each.dataAge(now))
+            .forEach(age -> text.add(age.toSeconds(), each.name())));
+    text.family(Metric.CLUSTER_UNTRUSTED);
+    all.stream()
+        .filter(each -> each.membership() != Membership.JOINED)
+        .forEach(each -> text.add(1, each.name(), EnumNames.lower(each.membership())));
+    services(text, statusRegistry, joined);
+    text.family(Metric.CLUSTER_REJECTED_TOTAL);
+    statusRegistry
+        .clusterRejections()
+        .counts()
+        .forEach((cluster, counts) ->
+            counts.forEach((reason, count) -> text.add(count, cluster, EnumNames.kebab(reason))));
+  }
 
-    private static void services(
-            PrometheusWriter text,
-            StatusRegistry statusRegistry,
-            List<RemoteClusterStatus> joined) {
-        var inputs = statusRegistry.serviceState().inputs();
-        text.family(Metric.CLUSTER_IMPORTED_SERVICES);
-        if (inputs != null) {
-            var imports = new ImportedServices(inputs.view(), inputs.exports());
-            joined.forEach(each -> text.add(imports.count(each.name()), each.name()));
-        }
-        text.family(Metric.CLUSTER_EXPORTED_SERVICES);
-        var own = inputs == null ? null : inputs.view().nodeGrant(inputs.plan().self());
-        if (inputs != null
-                && own != null
-                && own.isConnector()
-                && inputs.view().clusterSet().isMember()) {
-            text.add(
-                    inputs.exports()
-                            .of(inputs.view().clusterSet().self(), own.name())
-                            .names()
-                            .distinct()
-                            .count());
-        }
+  private static void services(
+      PrometheusWriter text, StatusRegistry statusRegistry, List<RemoteClusterStatus> joined) {
+    var inputs = statusRegistry.serviceState().inputs();
+    text.family(Metric.CLUSTER_IMPORTED_SERVICES);
+    if (inputs != null) {
+      var imports = new ImportedServices(inputs.view(), inputs.exports());
+      joined.forEach(each -> text.add(imports.count(each.name()), each.name()));
     }
+    text.family(Metric.CLUSTER_EXPORTED_SERVICES);
+    var own = inputs == null ? null : inputs.view().nodeGrant(inputs.plan().self());
+    if (inputs != null
+        && own != null
+        && own.isConnector()
+        && inputs.view().clusterSet().isMember()) {
+      text.add(
+          inputs
+              .exports()
+              .of(inputs.view().clusterSet().self(), own.name())
+              .names()
+              .distinct()
+              .count());
+    }
+  }
 }

@@ -21,122 +21,114 @@ import org.jspecify.annotations.Nullable;
 /** Implements STUN, UDP hole punching and TCP encapsulation with the host's sockets. */
 public final class HostNatTraversal implements NatTraversal {
 
-    private final int stunPort;
-    private final Consumer<StunResult> onStunResult;
-    private final ActiveProblems problems;
-    private final StunServer stun;
-    private final Map<IkeEndpoint, TcpEncapClient> tcpClients = new HashMap<>();
-    private @Nullable NatTraversalSocket natSocket;
-    private boolean natSocketNeeded;
-    private Set<IpAddress> uplinks = Set.of();
-    private @Nullable TcpEncapServer tcpServer;
+  private final int stunPort;
+  private final Consumer<StunResult> onStunResult;
+  private final ActiveProblems problems;
+  private final StunServer stun;
+  private final Map<IkeEndpoint, TcpEncapClient> tcpClients = new HashMap<>();
+  private @Nullable NatTraversalSocket natSocket;
+  private boolean natSocketNeeded;
+  private Set<IpAddress> uplinks = Set.of();
+  private @Nullable TcpEncapServer tcpServer;
 
-    /**
-     * Creates an instance that opens its sockets only when they are needed.
-     *
-     * @param stunPort the STUN port, which is the same on all nodes of a fabric
-     * @param onStunResult receives STUN results; may be called from any thread
-     * @param problems receives a fault for each port that cannot be opened
-     */
-    public HostNatTraversal(
-            int stunPort, Consumer<StunResult> onStunResult, ActiveProblems problems) {
-        this.stunPort = stunPort;
-        this.onStunResult = onStunResult;
-        this.problems = problems;
-        this.stun = new StunServer(stunPort);
-    }
+  /**
+   * Creates an instance that opens its sockets only when they are needed.
+   *
+   * @param stunPort the STUN port, which is the same on all nodes of a fabric
+   * @param onStunResult receives STUN results; may be called from any thread
+   * @param problems receives a fault for each port that cannot be opened
+   */
+  public HostNatTraversal(
+      int stunPort, Consumer<StunResult> onStunResult, ActiveProblems problems) {
+    this.stunPort = stunPort;
+    this.onStunResult = onStunResult;
+    this.problems = problems;
+    this.stun = new StunServer(stunPort);
+  }
 
-    @Override
-    public void apply(NatTraversalActions actions) {
-        stun.serve(actions.stunClients());
-        if (!uplinks.equals(actions.uplinks())) {
-            uplinks = actions.uplinks();
-            tcpClients.values().forEach(TcpEncapClient::closeStreams);
-        }
-        attempt(
-                "tcp-encap",
-                "loopback UDP port %d",
-                TcpFallbackPlanRewriter.PORT,
-                () -> updateTcpClients(actions.tcpForwards()));
-        attempt(
-                "tcp",
-                "TCP port %d (the Fabric's connectorTCPPort)",
-                actions.tcpPort(),
-                () -> listen(actions.tcpPort()));
-        attempt(
-                "nat-traversal",
-                "UDP port %d",
-                HostNetworkSettings.PUNCH_PORT,
-                () -> send(actions));
+  @Override
+  public void apply(NatTraversalActions actions) {
+    stun.serve(actions.stunClients());
+    if (!uplinks.equals(actions.uplinks())) {
+      uplinks = actions.uplinks();
+      tcpClients.values().forEach(TcpEncapClient::closeStreams);
     }
+    attempt(
+        "tcp-encap",
+        "loopback UDP port %d",
+        TcpFallbackPlanRewriter.PORT,
+        () -> updateTcpClients(actions.tcpForwards()));
+    attempt(
+        "tcp",
+        "TCP port %d (the Fabric's connectorTCPPort)",
+        actions.tcpPort(),
+        () -> listen(actions.tcpPort()));
+    attempt("nat-traversal", "UDP port %d", HostNetworkSettings.PUNCH_PORT, () -> send(actions));
+  }
 
-    private interface SocketAction {
-        void run() throws IOException;
-    }
+  private interface SocketAction {
+    void run() throws IOException;
+  }
 
-    private void attempt(String faultKey, String portDescription, int port, SocketAction action) {
-        try {
-            action.run();
-            problems.clear(faultKey);
-        } catch (IOException failed) {
-            problems.set(
-                    faultKey,
-                    Problem.error(
-                            "failed to open %s: %s"
-                                    .formatted(
-                                            portDescription.replace("%d", Integer.toString(port)),
-                                            failed.getMessage()),
-                            "stop the process that is using the port"));
-        }
+  private void attempt(String faultKey, String portDescription, int port, SocketAction action) {
+    try {
+      action.run();
+      problems.clear(faultKey);
+    } catch (IOException failed) {
+      problems.set(
+          faultKey,
+          Problem.error(
+              "failed to open %s: %s"
+                  .formatted(
+                      portDescription.replace("%d", Integer.toString(port)), failed.getMessage()),
+              "stop the process that is using the port"));
     }
+  }
 
-    private void send(NatTraversalActions actions) throws IOException {
-        if (natSocket == null
-                && (natSocketNeeded
-                        || !actions.punches().isEmpty()
-                        || !actions.stunServers().isEmpty())) {
-            natSocketNeeded = true;
-            natSocket = new NatTraversalSocket(HostNetworkSettings.PUNCH_PORT, onStunResult);
-        }
-        if (natSocket != null) {
-            actions.punches().forEach(natSocket::punch);
-            if (!actions.stunServers().isEmpty()) {
-                natSocket.query(actions.stunServers(), stunPort);
-            }
-        }
+  private void send(NatTraversalActions actions) throws IOException {
+    if (natSocket == null
+        && (natSocketNeeded || !actions.punches().isEmpty() || !actions.stunServers().isEmpty())) {
+      natSocketNeeded = true;
+      natSocket = new NatTraversalSocket(HostNetworkSettings.PUNCH_PORT, onStunResult);
     }
+    if (natSocket != null) {
+      actions.punches().forEach(natSocket::punch);
+      if (!actions.stunServers().isEmpty()) {
+        natSocket.query(actions.stunServers(), stunPort);
+      }
+    }
+  }
 
-    private void updateTcpClients(Map<IkeEndpoint, IkeEndpoint> desired) throws IOException {
-        Map.copyOf(tcpClients)
-                .forEach((at, client) -> {
-                    if (!client.forwardsTo(desired.get(at))) {
-                        client.close();
-                        tcpClients.remove(at);
-                    }
-                });
-        for (var client : desired.entrySet()) {
-            if (!tcpClients.containsKey(client.getKey())) {
-                tcpClients.put(
-                        client.getKey(), new TcpEncapClient(client.getKey(), client.getValue()));
-            }
-        }
+  private void updateTcpClients(Map<IkeEndpoint, IkeEndpoint> desired) throws IOException {
+    Map.copyOf(tcpClients)
+        .forEach((at, client) -> {
+          if (!client.forwardsTo(desired.get(at))) {
+            client.close();
+            tcpClients.remove(at);
+          }
+        });
+    for (var client : desired.entrySet()) {
+      if (!tcpClients.containsKey(client.getKey())) {
+        tcpClients.put(client.getKey(), new TcpEncapClient(client.getKey(), client.getValue()));
+      }
     }
+  }
 
-    private void listen(int port) throws IOException {
-        if (tcpServer != null && tcpServer.port() != port) {
-            tcpServer.close();
-            tcpServer = null;
-        }
-        if (tcpServer == null && port != 0) {
-            tcpServer = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT);
-        }
+  private void listen(int port) throws IOException {
+    if (tcpServer != null && tcpServer.port() != port) {
+      tcpServer.close();
+      tcpServer = null;
     }
+    if (tcpServer == null && port != 0) {
+      tcpServer = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT);
+    }
+  }
 
-    @Override
-    public void close() {
-        stun.close();
-        tcpClients.values().forEach(TcpEncapClient::close);
-        UdpChannels.close(tcpServer);
-        UdpChannels.close(natSocket);
-    }
+  @Override
+  public void close() {
+    stun.close();
+    tcpClients.values().forEach(TcpEncapClient::close);
+    UdpChannels.close(tcpServer);
+    UdpChannels.close(natSocket);
+  }
 }

@@ -10,9 +10,9 @@ import io.selvedge.paths.IkeEndpoint;
  * packets pass in both directions.
  */
 public interface IkeProber extends AutoCloseable {
-    /** Sends one IKE probe to the endpoint without waiting for the reply. */
-    void probe(IkeEndpoint endpoint);
+  /** Sends one IKE probe to the endpoint without waiting for the reply. */
+  void probe(IkeEndpoint endpoint);
 
-    @Override
-    void close();
+  @Override
+  void close();
 }

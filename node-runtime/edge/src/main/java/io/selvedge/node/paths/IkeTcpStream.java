@@ -23,120 +23,117 @@ import java.util.concurrent.atomic.AtomicInteger;
  * while another thread writes.
  */
 final class IkeTcpStream implements Closeable {
-    /**
-     * The datagram size limit, which exceeds the size of any tunnel packet. An oversized outgoing
-     * datagram is dropped, and an oversized incoming datagram closes the connection.
-     */
-    static final int DATAGRAM_MAX = 2_048;
+  /**
+   * The datagram size limit, which exceeds the size of any tunnel packet. An oversized outgoing
+   * datagram is dropped, and an oversized incoming datagram closes the connection.
+   */
+  static final int DATAGRAM_MAX = 2_048;
 
-    /**
-     * The time without inbound data after which the connection is considered broken, if it is new
-     * or if several datagrams are unanswered.
-     */
-    private static final int READ_TIMEOUT_MILLIS = 10_000;
+  /**
+   * The time without inbound data after which the connection is considered broken, if it is new or
+   * if several datagrams are unanswered.
+   */
+  private static final int READ_TIMEOUT_MILLIS = 10_000;
 
-    /** The number of read timeouts after which an idle connection is closed. */
-    private static final int MAX_IDLE_TIMEOUTS = 6;
+  /** The number of read timeouts after which an idle connection is closed. */
+  private static final int MAX_IDLE_TIMEOUTS = 6;
 
-    private static final int MAX_UNANSWERED = 4;
-    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
-    private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
+  private static final int MAX_UNANSWERED = 4;
+  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+  private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
 
-    /**
-     * The size of the socket's send buffer. A larger buffer would only delay packets and hide
-     * congestion from the TCP connections inside the tunnel.
-     */
-    private static final int SEND_BUFFER_SIZE = 256 * 1024;
+  /**
+   * The size of the socket's send buffer. A larger buffer would only delay packets and hide
+   * congestion from the TCP connections inside the tunnel.
+   */
+  private static final int SEND_BUFFER_SIZE = 256 * 1024;
 
-    private final Socket socket;
-    private final DataInputStream in;
-    private final OutputStream out;
+  private final Socket socket;
+  private final DataInputStream in;
+  private final OutputStream out;
 
-    /** The number of datagrams written since the last read. A new connection must not be idle. */
-    private final AtomicInteger unanswered = new AtomicInteger(MAX_UNANSWERED);
+  /** The number of datagrams written since the last read. A new connection must not be idle. */
+  private final AtomicInteger unanswered = new AtomicInteger(MAX_UNANSWERED);
 
-    private volatile long suspectAt = System.nanoTime();
+  private volatile long suspectAt = System.nanoTime();
 
-    private IkeTcpStream(Socket socket) throws IOException {
-        this.socket = socket;
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
-        socket.setSendBufferSize(SEND_BUFFER_SIZE);
-        this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-        this.out = socket.getOutputStream();
+  private IkeTcpStream(Socket socket) throws IOException {
+    this.socket = socket;
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+    socket.setSendBufferSize(SEND_BUFFER_SIZE);
+    this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+    this.out = socket.getOutputStream();
+  }
+
+  static IkeTcpStream connect(InetSocketAddress to) throws IOException {
+    var socket = new Socket(Proxy.NO_PROXY);
+    try {
+      socket.connect(to, CONNECT_TIMEOUT_MILLIS);
+      var stream = new IkeTcpStream(socket);
+      stream.out.write(PREFIX);
+      return stream;
+    } catch (IOException failed) {
+      socket.close();
+      throw failed;
     }
+  }
 
-    static IkeTcpStream connect(InetSocketAddress to) throws IOException {
-        var socket = new Socket(Proxy.NO_PROXY);
-        try {
-            socket.connect(to, CONNECT_TIMEOUT_MILLIS);
-            var stream = new IkeTcpStream(socket);
-            stream.out.write(PREFIX);
-            return stream;
-        } catch (IOException failed) {
-            socket.close();
-            throw failed;
+  static IkeTcpStream accepted(Socket socket) throws IOException {
+    var stream = new IkeTcpStream(socket);
+    if (!Arrays.equals(stream.in.readNBytes(PREFIX.length), PREFIX)) {
+      throw new IOException("the TCP connection does not start with the IKETCP prefix (RFC 9329)");
+    }
+    return stream;
+  }
+
+  /** Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them. */
+  void write(byte[] datagram, int length) throws IOException {
+    if (length > 1 && length < DATAGRAM_MAX) {
+      if (unanswered.incrementAndGet() == MAX_UNANSWERED) {
+        suspectAt = System.nanoTime();
+      }
+      out.write(
+          ByteBuffer.allocate(Short.BYTES + length)
+              .putShort((short) (Short.BYTES + length))
+              .put(datagram, 0, length)
+              .array());
+    }
+  }
+
+  /**
+   * Blocks until the next datagram has been read, and returns it.
+   *
+   * @throws IOException if the connection is closed, times out or contains an invalid length
+   */
+  ByteBuffer read() throws IOException {
+    int length = (awaitByte() << Byte.SIZE | in.readUnsignedByte()) - Short.BYTES;
+    unanswered.set(0);
+    if (length < 0 || length >= DATAGRAM_MAX) {
+      throw new IOException("invalid datagram length in the TCP stream: " + length + " bytes");
+    }
+    var datagram = new byte[length];
+    in.readFully(datagram);
+    return ByteBuffer.wrap(datagram);
+  }
+
+  private int awaitByte() throws IOException {
+    for (int timeouts = 1; ; timeouts++) {
+
+      try {
+        return in.readUnsignedByte();
+      } catch (SocketTimeoutException idle) {
+        long waitedMillis = (System.nanoTime() - suspectAt) / 1_000_000;
+        if (timeouts == MAX_IDLE_TIMEOUTS
+            || (unanswered.get() >= MAX_UNANSWERED && waitedMillis > PathQuality.STALL_MILLIS)) {
+          throw idle;
         }
+      }
     }
+  }
 
-    static IkeTcpStream accepted(Socket socket) throws IOException {
-        var stream = new IkeTcpStream(socket);
-        if (!Arrays.equals(stream.in.readNBytes(PREFIX.length), PREFIX)) {
-            throw new IOException(
-                    "the TCP connection does not start with the IKETCP prefix (RFC 9329)");
-        }
-        return stream;
-    }
-
-    /** Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them. */
-    void write(byte[] datagram, int length) throws IOException {
-        if (length > 1 && length < DATAGRAM_MAX) {
-            if (unanswered.incrementAndGet() == MAX_UNANSWERED) {
-                suspectAt = System.nanoTime();
-            }
-            out.write(
-                    ByteBuffer.allocate(Short.BYTES + length)
-                            .putShort((short) (Short.BYTES + length))
-                            .put(datagram, 0, length)
-                            .array());
-        }
-    }
-
-    /**
-     * Blocks until the next datagram has been read, and returns it.
-     *
-     * @throws IOException if the connection is closed, times out or contains an invalid length
-     */
-    ByteBuffer read() throws IOException {
-        int length = (awaitByte() << Byte.SIZE | in.readUnsignedByte()) - Short.BYTES;
-        unanswered.set(0);
-        if (length < 0 || length >= DATAGRAM_MAX) {
-            throw new IOException(
-                    "invalid datagram length in the TCP stream: " + length + " bytes");
-        }
-        var datagram = new byte[length];
-        in.readFully(datagram);
-        return ByteBuffer.wrap(datagram);
-    }
-
-    private int awaitByte() throws IOException {
-        for (int timeouts = 1; ; timeouts++) {
-
-            try {
-                return in.readUnsignedByte();
-            } catch (SocketTimeoutException idle) {
-                long waitedMillis = (System.nanoTime() - suspectAt) / 1_000_000;
-                if (timeouts == MAX_IDLE_TIMEOUTS
-                        || (unanswered.get() >= MAX_UNANSWERED
-                                && waitedMillis > PathQuality.STALL_MILLIS)) {
-                    throw idle;
-                }
-            }
-        }
-    }
-
-    @Override
-    public void close() {
-        UdpChannels.close(socket);
-    }
+  @Override
+  public void close() {
+    UdpChannels.close(socket);
+  }
 }

@@ -10,12 +10,12 @@ import io.selvedge.paths.NatTraversalActions;
  */
 @FunctionalInterface
 public interface NatTraversal extends AutoCloseable {
-    /**
-     * Sends the requested datagrams and opens or closes sockets to match the actions. A socket that
-     * fails to open is retried on the next call.
-     */
-    void apply(NatTraversalActions actions);
+  /**
+   * Sends the requested datagrams and opens or closes sockets to match the actions. A socket that
+   * fails to open is retried on the next call.
+   */
+  void apply(NatTraversalActions actions);
 
-    @Override
-    default void close() {}
+  @Override
+  default void close() {}
 }

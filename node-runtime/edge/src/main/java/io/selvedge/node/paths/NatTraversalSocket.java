@@ -28,70 +28,67 @@ import org.slf4j.LoggerFactory;
  * and back for the responses. Not thread-safe.
  */
 final class NatTraversalSocket implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(NatTraversalSocket.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NatTraversalSocket.class);
 
-    /** A NAT keepalive packet, which every IKE daemon ignores (RFC 3948, 2.3). */
-    private static final byte[] KEEPALIVE = {(byte) 0xff};
+  /** A NAT keepalive packet, which every IKE daemon ignores (RFC 3948, 2.3). */
+  private static final byte[] KEEPALIVE = {(byte) 0xff};
 
-    private final DatagramChannel channel;
-    private final SecureRandom random = new SecureRandom();
+  private final DatagramChannel channel;
+  private final SecureRandom random = new SecureRandom();
 
-    /** The transaction id of the pending request to each STUN server. */
-    private final Map<IpAddress, Bytes> pending = new ConcurrentHashMap<>();
+  /** The transaction id of the pending request to each STUN server. */
+  private final Map<IpAddress, Bytes> pending = new ConcurrentHashMap<>();
 
-    /**
-     * Opens the socket on the given UDP port.
-     *
-     * @param onResult receives each STUN result, on the socket's own thread
-     */
-    NatTraversalSocket(int port, Consumer<StunResult> onResult) throws IOException {
-        this.channel = UdpChannels.bound(new InetSocketAddress(port));
-        DatagramListener.start(
-                channel,
-                "stun-client",
-                StunMessage.SIZE_MAX,
-                (from, answer) -> {
-                    var server = IpAddress.of(from.getAddress().getAddress());
-                    var id = pending.get(server);
-                    var result =
-                            id == null
-                                    ? null
-                                    : StunMessage.read(answer.toArray(), id.toArray(), server);
-                    if (result != null) {
-                        onResult.accept(result);
-                    }
-                });
+  /**
+   * Opens the socket on the given UDP port.
+   *
+   * @param onResult receives each STUN result, on the socket's own thread
+   */
+  NatTraversalSocket(int port, Consumer<StunResult> onResult) throws IOException {
+    this.channel = UdpChannels.bound(new InetSocketAddress(port));
+    DatagramListener.start(
+        channel,
+        "stun-client",
+        StunMessage.SIZE_MAX,
+        (from, answer) -> {
+          var server = IpAddress.of(from.getAddress().getAddress());
+          var id = pending.get(server);
+          var result = id == null ? null : StunMessage.read(answer.toArray(), id.toArray(), server);
+          if (result != null) {
+            onResult.accept(result);
+          }
+        });
+  }
+
+  /** Sends a datagram that opens this node's NAT for packets from the given endpoint. */
+  void punch(IkeEndpoint to) {
+    send(ByteBuffer.wrap(KEEPALIVE), to);
+  }
+
+  /**
+   * Sends a binding request to each STUN server without waiting for the responses. Responses to
+   * earlier requests are ignored from now on.
+   */
+  void query(Collection<IpAddress> servers, int port) {
+    pending.clear();
+    for (var server : servers) {
+      var id = new byte[StunMessage.ID_SIZE];
+      random.nextBytes(id);
+      pending.put(server, Bytes.of(id));
+      send(StunMessage.request(id), new IkeEndpoint(server, port));
     }
+  }
 
-    /** Sends a datagram that opens this node's NAT for packets from the given endpoint. */
-    void punch(IkeEndpoint to) {
-        send(ByteBuffer.wrap(KEEPALIVE), to);
+  private void send(ByteBuffer datagram, IkeEndpoint to) {
+    try {
+      channel.send(datagram, UdpChannels.of(to));
+    } catch (IOException failed) {
+      LOG.debug("failed to send a datagram to {}", to, failed);
     }
+  }
 
-    /**
-     * Sends a binding request to each STUN server without waiting for the responses. Responses to
-     * earlier requests are ignored from now on.
-     */
-    void query(Collection<IpAddress> servers, int port) {
-        pending.clear();
-        for (var server : servers) {
-            var id = new byte[StunMessage.ID_SIZE];
-            random.nextBytes(id);
-            pending.put(server, Bytes.of(id));
-            send(StunMessage.request(id), new IkeEndpoint(server, port));
-        }
-    }
-
-    private void send(ByteBuffer datagram, IkeEndpoint to) {
-        try {
-            channel.send(datagram, UdpChannels.of(to));
-        } catch (IOException failed) {
-            LOG.debug("failed to send a datagram to {}", to, failed);
-        }
-    }
-
-    @Override
-    public void close() {
-        UdpChannels.close(channel);
-    }
+  @Override
+  public void close() {
+    UdpChannels.close(channel);
+  }
 }

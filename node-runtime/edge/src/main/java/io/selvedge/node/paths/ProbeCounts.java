@@ -14,49 +14,47 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Counts answered and lost probes for each probe purpose. Thread-safe. */
 public final class ProbeCounts {
-    private final Map<Purpose, Count> counts = new EnumMap<>(Purpose.class);
+  private final Map<Purpose, Count> counts = new EnumMap<>(Purpose.class);
 
-    private record Count(AtomicLong answered, AtomicLong lost) {}
+  private record Count(AtomicLong answered, AtomicLong lost) {}
 
-    public ProbeCounts() {
-        for (var purpose : List.of(Purpose.PATH, Purpose.HEALTH)) {
-            counts.put(purpose, new Count(new AtomicLong(), new AtomicLong()));
-        }
+  public ProbeCounts() {
+    for (var purpose : List.of(Purpose.PATH, Purpose.HEALTH)) {
+      counts.put(purpose, new Count(new AtomicLong(), new AtomicLong()));
     }
+  }
 
-    /** Receives the value of one probe counter, identified by purpose and result. */
-    @FunctionalInterface
-    public interface CounterVisitor {
-        void read(String purpose, String result, long count);
-    }
+  /** Receives the value of one probe counter, identified by purpose and result. */
+  @FunctionalInterface
+  public interface CounterVisitor {
+    void read(String purpose, String result, long count);
+  }
 
-    /**
-     * Returns a listener that counts each probe result and then forwards it to {@code listener}.
-     */
-    public Listener counting(Purpose purpose, Listener listener) {
-        var count = Objects.requireNonNull(counts.get(purpose));
-        return new Listener() {
+  /** Returns a listener that counts each probe result and then forwards it to {@code listener}. */
+  public Listener counting(Purpose purpose, Listener listener) {
+    var count = Objects.requireNonNull(counts.get(purpose));
+    return new Listener() {
 
-            @Override
-            public void answered(IpAddress address, double millis) {
-                count.answered().incrementAndGet();
-                listener.answered(address, millis);
-            }
+      @Override
+      public void answered(IpAddress address, double millis) {
+        count.answered().incrementAndGet();
+        listener.answered(address, millis);
+      }
 
-            @Override
-            public void missed(IpAddress address) {
-                count.lost().incrementAndGet();
-                listener.missed(address);
-            }
-        };
-    }
+      @Override
+      public void missed(IpAddress address) {
+        count.lost().incrementAndGet();
+        listener.missed(address);
+      }
+    };
+  }
 
-    /** Passes the current value of each counter to {@code reader}. */
-    public void forEach(CounterVisitor reader) {
-        counts.forEach((purpose, count) -> {
-            var name = EnumNames.lower(purpose);
-            reader.read(name, "answered", count.answered().get());
-            reader.read(name, "lost", count.lost().get());
-        });
-    }
+  /** Passes the current value of each counter to {@code reader}. */
+  public void forEach(CounterVisitor reader) {
+    counts.forEach((purpose, count) -> {
+      var name = EnumNames.lower(purpose);
+      reader.read(name, "answered", count.answered().get());
+      reader.read(name, "lost", count.lost().get());
+    });
+  }
 }

@@ -10,17 +10,16 @@ import java.util.SortedSet;
  * while all addresses reply, and fast while a failure is suspected.
  */
 public interface Prober extends AutoCloseable {
-    /**
-     * Sets the addresses to probe. Calling this method again with the same addresses has no effect.
-     *
-     * @param continuous the subset of the addresses that is probed even when no failure is
-     *     suspected
-     */
-    void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous);
+  /**
+   * Sets the addresses to probe. Calling this method again with the same addresses has no effect.
+   *
+   * @param continuous the subset of the addresses that is probed even when no failure is suspected
+   */
+  void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous);
 
-    /** Probes the given addresses at the fast rate for a short time. */
-    void probeFast(SortedSet<IpAddress> addresses);
+  /** Probes the given addresses at the fast rate for a short time. */
+  void probeFast(SortedSet<IpAddress> addresses);
 
-    @Override
-    void close();
+  @Override
+  void close();
 }

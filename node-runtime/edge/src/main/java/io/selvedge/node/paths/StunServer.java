@@ -22,70 +22,66 @@ import org.slf4j.LoggerFactory;
  * addresses that those tunnels use. Not thread-safe.
  */
 final class StunServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StunServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(StunServer.class);
 
-    private final int port;
-    private final Map<IpAddress, DatagramChannel> channels = new HashMap<>();
-    private final Set<IpAddress> failedAddresses = new HashSet<>();
-    private volatile Map<IpAddress, IpAddress> clients = Map.of();
+  private final int port;
+  private final Map<IpAddress, DatagramChannel> channels = new HashMap<>();
+  private final Set<IpAddress> failedAddresses = new HashSet<>();
+  private volatile Map<IpAddress, IpAddress> clients = Map.of();
 
-    StunServer(int port) {
-        this.port = port;
+  StunServer(int port) {
+    this.port = port;
+  }
+
+  /**
+   * Sets the allowed clients, and opens or closes sockets to match.
+   *
+   * @param allowed the source address of each allowed client, mapped to the local address that
+   *     serves it
+   */
+  void serve(Map<IpAddress, IpAddress> allowed) {
+    clients = allowed;
+    var local = Set.copyOf(allowed.values());
+    for (var address : List.copyOf(channels.keySet())) {
+      if (!local.contains(address)) {
+        UdpChannels.close(channels.remove(address));
+      }
     }
+    local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);
+  }
 
-    /**
-     * Sets the allowed clients, and opens or closes sockets to match.
-     *
-     * @param allowed the source address of each allowed client, mapped to the local address that
-     *     serves it
-     */
-    void serve(Map<IpAddress, IpAddress> allowed) {
-        clients = allowed;
-        var local = Set.copyOf(allowed.values());
-        for (var address : List.copyOf(channels.keySet())) {
-            if (!local.contains(address)) {
-                UdpChannels.close(channels.remove(address));
-            }
-        }
-        local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);
+  private void listen(IpAddress local) {
+    try {
+      var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
+      channels.put(local, channel);
+      failedAddresses.remove(local);
+      DatagramListener.start(
+          channel, "stun", StunMessage.SIZE_MAX, (from, request) -> serve(channel, from, request));
+    } catch (IOException failed) {
+      if (failedAddresses.add(local)) {
+        LOG.warn(
+            "failed to open STUN port {} on {}: {}; nodes behind NAT"
+                + " will use another STUN server or stay on the relay",
+            port,
+            local,
+            failed.getMessage());
+      }
     }
+  }
 
-    private void listen(IpAddress local) {
-        try {
-            var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
-            channels.put(local, channel);
-            failedAddresses.remove(local);
-            DatagramListener.start(
-                    channel,
-                    "stun",
-                    StunMessage.SIZE_MAX,
-                    (from, request) -> serve(channel, from, request));
-        } catch (IOException failed) {
-            if (failedAddresses.add(local)) {
-                LOG.warn(
-                        "failed to open STUN port {} on {}: {}; nodes behind NAT"
-                                + " will use another STUN server or stay on the relay",
-                        port,
-                        local,
-                        failed.getMessage());
-            }
-        }
+  private void serve(DatagramChannel channel, InetSocketAddress from, Bytes request) {
+    var response = StunMessage.response(request.toArray(), from);
+    try {
+      if (response != null && clients.containsKey(IpAddress.of(from.getAddress().getAddress()))) {
+        channel.send(response, from);
+      }
+    } catch (IOException failed) {
+      LOG.debug("failed to send a STUN response to {}", from, failed);
     }
+  }
 
-    private void serve(DatagramChannel channel, InetSocketAddress from, Bytes request) {
-        var response = StunMessage.response(request.toArray(), from);
-        try {
-            if (response != null
-                    && clients.containsKey(IpAddress.of(from.getAddress().getAddress()))) {
-                channel.send(response, from);
-            }
-        } catch (IOException failed) {
-            LOG.debug("failed to send a STUN response to {}", from, failed);
-        }
-    }
-
-    @Override
-    public void close() {
-        serve(Map.of());
-    }
+  @Override
+  public void close() {
+    serve(Map.of());
+  }
 }

@@ -26,91 +26,89 @@ import org.slf4j.LoggerFactory;
  * the connection times out. Datagrams are dropped if there is no connection or the queue is full.
  */
 final class TcpEncapClient implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(TcpEncapClient.class);
+  private static final Logger LOG = LoggerFactory.getLogger(TcpEncapClient.class);
 
-    /**
-     * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the
-     * IKE probers.
-     */
-    private static final int MAX_SENDERS = 8;
+  /**
+   * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the
+   * IKE probers.
+   */
+  private static final int MAX_SENDERS = 8;
 
-    private static final int QUEUE_CAPACITY = 256;
+  private static final int QUEUE_CAPACITY = 256;
 
-    /** The delay before reconnecting after a TCP connection has failed. */
-    private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
+  /** The delay before reconnecting after a TCP connection has failed. */
+  private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
-    private final DatagramChannel channel;
-    private final IkeEndpoint connector;
-    private final Map<InetSocketAddress, BlockingQueue<Bytes>> queues = new ConcurrentHashMap<>();
-    private final Set<IkeTcpStream> streams = ConcurrentHashMap.newKeySet();
+  private final DatagramChannel channel;
+  private final IkeEndpoint connector;
+  private final Map<InetSocketAddress, BlockingQueue<Bytes>> queues = new ConcurrentHashMap<>();
+  private final Set<IkeTcpStream> streams = ConcurrentHashMap.newKeySet();
 
-    TcpEncapClient(IkeEndpoint local, IkeEndpoint connector) throws IOException {
-        this.channel = UdpChannels.bound(UdpChannels.of(local));
-        this.connector = connector;
-        DatagramListener.start(
-                channel, "ike-tcp-client", IkeTcpStream.DATAGRAM_MAX, this::received);
+  TcpEncapClient(IkeEndpoint local, IkeEndpoint connector) throws IOException {
+    this.channel = UdpChannels.bound(UdpChannels.of(local));
+    this.connector = connector;
+    DatagramListener.start(channel, "ike-tcp-client", IkeTcpStream.DATAGRAM_MAX, this::received);
+  }
+
+  boolean forwardsTo(@Nullable IkeEndpoint endpoint) {
+    return connector.equals(endpoint);
+  }
+
+  private void received(InetSocketAddress from, Bytes datagram) {
+    var queue = queues.get(from);
+    if (queue == null && queues.size() < MAX_SENDERS) {
+      var fresh = new ArrayBlockingQueue<Bytes>(QUEUE_CAPACITY);
+      queues.put(from, fresh);
+      Thread.ofVirtual().name("ike-tcp-client-in").start(() -> forward(from, fresh));
+      queue = fresh;
     }
-
-    boolean forwardsTo(@Nullable IkeEndpoint endpoint) {
-        return connector.equals(endpoint);
+    if (queue != null) {
+      var _ = queue.offer(datagram);
     }
+  }
 
-    private void received(InetSocketAddress from, Bytes datagram) {
-        var queue = queues.get(from);
-        if (queue == null && queues.size() < MAX_SENDERS) {
-            var fresh = new ArrayBlockingQueue<Bytes>(QUEUE_CAPACITY);
-            queues.put(from, fresh);
-            Thread.ofVirtual().name("ike-tcp-client-in").start(() -> forward(from, fresh));
-            queue = fresh;
+  private void forward(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
+    try (var stream = IkeTcpStream.connect(UdpChannels.of(connector))) {
+      streams.add(stream);
+      var writer = Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
+      try {
+        while (channel.isOpen()) {
+          channel.send(stream.read(), sender);
         }
-        if (queue != null) {
-            var _ = queue.offer(datagram);
-        }
+      } finally {
+        writer.interrupt();
+        streams.remove(stream);
+      }
+    } catch (IOException ended) {
+      LOG.atDebug().log("TCP connection to {} failed: {}", connector, ended.getMessage());
+      LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
+    } finally {
+      queues.remove(sender);
     }
+  }
 
-    private void forward(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
-        try (var stream = IkeTcpStream.connect(UdpChannels.of(connector))) {
-            streams.add(stream);
-            var writer =
-                    Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
-            try {
-                while (channel.isOpen()) {
-                    channel.send(stream.read(), sender);
-                }
-            } finally {
-                writer.interrupt();
-                streams.remove(stream);
-            }
-        } catch (IOException ended) {
-            LOG.atDebug().log("TCP connection to {} failed: {}", connector, ended.getMessage());
-            LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
-        } finally {
-            queues.remove(sender);
-        }
+  private static void write(BlockingQueue<Bytes> queue, IkeTcpStream stream) {
+    try (stream) {
+      while (!Thread.currentThread().isInterrupted()) {
+        var datagram = queue.take();
+        stream.write(datagram.toArray(), datagram.size());
+      }
+    } catch (IOException | InterruptedException ended) {
+      LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
     }
+  }
 
-    private static void write(BlockingQueue<Bytes> queue, IkeTcpStream stream) {
-        try (stream) {
-            while (!Thread.currentThread().isInterrupted()) {
-                var datagram = queue.take();
-                stream.write(datagram.toArray(), datagram.size());
-            }
-        } catch (IOException | InterruptedException ended) {
-            LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
-        }
-    }
+  /**
+   * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas
+   * new connections follow the current routes.
+   */
+  void closeStreams() {
+    streams.forEach(IkeTcpStream::close);
+  }
 
-    /**
-     * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas
-     * new connections follow the current routes.
-     */
-    void closeStreams() {
-        streams.forEach(IkeTcpStream::close);
-    }
-
-    @Override
-    public void close() {
-        UdpChannels.close(channel);
-        closeStreams();
-    }
+  @Override
+  public void close() {
+    UdpChannels.close(channel);
+    closeStreams();
+  }
 }

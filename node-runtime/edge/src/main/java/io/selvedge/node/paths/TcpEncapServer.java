@@ -29,124 +29,122 @@ import org.slf4j.LoggerFactory;
  * connection evicts the oldest.
  */
 final class TcpEncapServer implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
 
-    private static final int MAX_UNAUTHENTICATED = 1_024;
+  private static final int MAX_UNAUTHENTICATED = 1_024;
 
-    /**
-     * The maximum number of unauthenticated connections from one IPv4 address or IPv6 /64. The
-     * limit allows for many nodes behind one NAT.
-     */
-    static final int MAX_UNAUTHENTICATED_PER_SOURCE = 128;
+  /**
+   * The maximum number of unauthenticated connections from one IPv4 address or IPv6 /64. The limit
+   * allows for many nodes behind one NAT.
+   */
+  static final int MAX_UNAUTHENTICATED_PER_SOURCE = 128;
 
-    private final ServerSocket server;
-    private final InetSocketAddress daemon;
-    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final ServerSocket server;
+  private final InetSocketAddress daemon;
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-    /** The unauthenticated connections and their source prefixes, oldest first. */
-    private final SequencedMap<Socket, Cidr> unauthenticated = new LinkedHashMap<>();
+  /** The unauthenticated connections and their source prefixes, oldest first. */
+  private final SequencedMap<Socket, Cidr> unauthenticated = new LinkedHashMap<>();
 
-    TcpEncapServer(int port, int daemonPort) throws IOException {
-        this.server = new ServerSocket(port, MAX_UNAUTHENTICATED);
-        this.daemon = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), daemonPort);
-        Thread.ofVirtual().name("ike-tcp").start(this::accept);
+  TcpEncapServer(int port, int daemonPort) throws IOException {
+    this.server = new ServerSocket(port, MAX_UNAUTHENTICATED);
+    this.daemon = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), daemonPort);
+    Thread.ofVirtual().name("ike-tcp").start(this::accept);
+  }
+
+  int port() {
+    return server.getLocalPort();
+  }
+
+  private void accept() {
+    while (!server.isClosed()) {
+      try {
+        var socket = server.accept();
+        sockets.add(socket);
+        admit(socket);
+        Thread.ofVirtual().name("ike-tcp-in").start(() -> serve(socket));
+
+      } catch (IOException failed) {
+        LOG.debug("failed to accept a TCP connection", failed);
+        LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+      }
     }
+  }
 
-    int port() {
-        return server.getLocalPort();
+  private synchronized void admit(Socket socket) {
+    var address = IpAddress.of(socket.getInetAddress().getAddress());
+    var origin = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
+    var same =
+        unauthenticated.entrySet().stream()
+            .filter(each -> each.getValue().equals(origin))
+            .map(Map.Entry::getKey)
+            .toList();
+    var oldest =
+        same.size() >= MAX_UNAUTHENTICATED_PER_SOURCE
+            ? same.getFirst()
+            : unauthenticated.size() >= MAX_UNAUTHENTICATED
+                ? unauthenticated.firstEntry().getKey()
+                : null;
+    unauthenticated.remove(oldest);
+    UdpChannels.close(oldest);
+    unauthenticated.put(socket, origin);
+  }
+
+  private synchronized void release(Socket socket) {
+    unauthenticated.remove(socket);
+  }
+
+  private void serve(Socket socket) {
+    try (socket;
+        var stream = IkeTcpStream.accepted(socket);
+        var udp = UdpChannels.bound(source(socket))) {
+      udp.connect(daemon);
+      Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));
+      while (!server.isClosed()) {
+        udp.write(stream.read());
+      }
+    } catch (IOException ended) {
+      LOG.atDebug().log(
+          "TCP connection from {} closed: {}", socket.getInetAddress(), ended.getMessage());
+    } finally {
+      sockets.remove(socket);
+      release(socket);
     }
+  }
 
-    private void accept() {
-        while (!server.isClosed()) {
-            try {
-                var socket = server.accept();
-                sockets.add(socket);
-                admit(socket);
-                Thread.ofVirtual().name("ike-tcp-in").start(() -> serve(socket));
+  /**
+   * Returns a loopback source address derived from the client's address, so that the IKE daemon's
+   * per-address limits still distinguish clients.
+   */
+  private static InetSocketAddress source(Socket socket) throws IOException {
+    int hash = socket.getInetAddress().hashCode();
+    hash ^= hash >>> 16;
+    return new InetSocketAddress(
+        InetAddress.getByAddress(new byte[] {127, 46, (byte) (hash >> 8), (byte) hash}), 0);
+  }
 
-            } catch (IOException failed) {
-                LOG.debug("failed to accept a TCP connection", failed);
-                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-            }
+  private void forwardReplies(DatagramChannel udp, IkeTcpStream stream, Socket socket) {
+    boolean authenticated = false;
+    var datagram = ByteBuffer.allocate(IkeTcpStream.DATAGRAM_MAX);
+    try (stream) {
+      while (udp.isOpen()) {
+        int length = udp.read(datagram.clear());
+        // An IKE message starts with four zero bytes, and an ESP packet never does (RFC
+        // 3948, 2.2).
+        if (!authenticated && length > Integer.BYTES && datagram.getInt(0) != 0) {
+          authenticated = true;
+          release(socket);
         }
+        stream.write(datagram.array(), length);
+      }
+    } catch (IOException ended) {
+      LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
     }
+  }
 
-    private synchronized void admit(Socket socket) {
-        var address = IpAddress.of(socket.getInetAddress().getAddress());
-        var origin = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
-        var same =
-                unauthenticated.entrySet().stream()
-                        .filter(each -> each.getValue().equals(origin))
-                        .map(Map.Entry::getKey)
-                        .toList();
-        var oldest =
-                same.size() >= MAX_UNAUTHENTICATED_PER_SOURCE
-                        ? same.getFirst()
-                        : unauthenticated.size() >= MAX_UNAUTHENTICATED
-                                ? unauthenticated.firstEntry().getKey()
-                                : null;
-        unauthenticated.remove(oldest);
-        UdpChannels.close(oldest);
-        unauthenticated.put(socket, origin);
-    }
-
-    private synchronized void release(Socket socket) {
-        unauthenticated.remove(socket);
-    }
-
-    private void serve(Socket socket) {
-        try (socket;
-                var stream = IkeTcpStream.accepted(socket);
-                var udp = UdpChannels.bound(source(socket))) {
-            udp.connect(daemon);
-            Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));
-            while (!server.isClosed()) {
-                udp.write(stream.read());
-            }
-        } catch (IOException ended) {
-            LOG.atDebug().log(
-                    "TCP connection from {} closed: {}",
-                    socket.getInetAddress(),
-                    ended.getMessage());
-        } finally {
-            sockets.remove(socket);
-            release(socket);
-        }
-    }
-
-    /**
-     * Returns a loopback source address derived from the client's address, so that the IKE daemon's
-     * per-address limits still distinguish clients.
-     */
-    private static InetSocketAddress source(Socket socket) throws IOException {
-        int hash = socket.getInetAddress().hashCode();
-        hash ^= hash >>> 16;
-        return new InetSocketAddress(
-                InetAddress.getByAddress(new byte[] {127, 46, (byte) (hash >> 8), (byte) hash}), 0);
-    }
-
-    private void forwardReplies(DatagramChannel udp, IkeTcpStream stream, Socket socket) {
-        boolean authenticated = false;
-        var datagram = ByteBuffer.allocate(IkeTcpStream.DATAGRAM_MAX);
-        try (stream) {
-            while (udp.isOpen()) {
-                int length = udp.read(datagram.clear());
-                // An IKE message starts with four zero bytes, and an ESP packet never does (RFC
-                // 3948, 2.2).
-                if (!authenticated && length > Integer.BYTES && datagram.getInt(0) != 0) {
-                    authenticated = true;
-                    release(socket);
-                }
-                stream.write(datagram.array(), length);
-            }
-        } catch (IOException ended) {
-            LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
-        }
-    }
-
-    @Override
-    public void close() {
-        UdpChannels.close(server);
-        sockets.forEach(UdpChannels::close);
-    }
+  @Override
+  public void close() {
+    UdpChannels.close(server);
+    sockets.forEach(UdpChannels::close);
+  }
 }

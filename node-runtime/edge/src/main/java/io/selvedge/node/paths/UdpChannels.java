@@ -13,32 +13,32 @@ import org.slf4j.LoggerFactory;
 
 /** Helpers for opening and closing the sockets that {@link NatTraversal} uses. */
 final class UdpChannels {
-    private static final Logger LOG = LoggerFactory.getLogger(UdpChannels.class);
+  private static final Logger LOG = LoggerFactory.getLogger(UdpChannels.class);
 
-    private UdpChannels() {}
+  private UdpChannels() {}
 
-    static DatagramChannel bound(InetSocketAddress local) throws IOException {
+  static DatagramChannel bound(InetSocketAddress local) throws IOException {
 
-        var channel = DatagramChannel.open();
-        try {
-            return channel.bind(local);
-        } catch (IOException failed) {
-            close(channel);
-            throw failed;
-        }
+    var channel = DatagramChannel.open();
+    try {
+      return channel.bind(local);
+    } catch (IOException failed) {
+      close(channel);
+      throw failed;
     }
+  }
 
-    static InetSocketAddress of(IkeEndpoint endpoint) {
-        return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
-    }
+  static InetSocketAddress of(IkeEndpoint endpoint) {
+    return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
+  }
 
-    static void close(@Nullable Closeable socket) {
-        try {
-            if (socket != null) {
-                socket.close();
-            }
-        } catch (IOException unclean) {
-            LOG.debug("ignoring an error while closing a socket", unclean);
-        }
+  static void close(@Nullable Closeable socket) {
+    try {
+      if (socket != null) {
+        socket.close();
+      }
+    } catch (IOException unclean) {
+      LOG.debug("ignoring an error while closing a socket", unclean);
     }
+  }
 }

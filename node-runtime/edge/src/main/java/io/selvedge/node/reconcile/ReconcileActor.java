@@ -19,50 +19,48 @@ import org.slf4j.LoggerFactory;
  * reports the result of each pass. It runs on a dedicated thread, because drivers block.
  */
 public final class ReconcileActor {
-    private static final Logger LOG = LoggerFactory.getLogger(ReconcileActor.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReconcileActor.class);
 
-    private ReconcileActor() {}
+  private ReconcileActor() {}
 
-    /**
-     * Creates the actor's behavior, which is idle until the first pass is requested.
-     *
-     * @param onResult receives the result of each pass, including a pass that fails with a bug and
-     *     restarts the actor
-     */
-    public static Behavior<NodeEffect.Reconcile> create(
-            Reconciler reconciler, StatusRegistry statusRegistry, Consumer<NodeInput> onResult) {
-        return Behaviors.receive(NodeEffect.Reconcile.class)
-                .onAnyMessage(pass -> {
-                    onResult.accept(reconcile(pass, reconciler, statusRegistry));
-                    return Behaviors.same();
-                })
-                .onSignal(
-                        PreRestart.class,
-                        _ -> {
-                            statusRegistry.publish(
-                                    new StatusRegistry.LastReconcileResult(
-                                            statusRegistry.host().plan(), false));
-                            onResult.accept(new NodeInput.ReconcileFailed());
-                            return Behaviors.same();
-                        })
-                .build();
+  /**
+   * Creates the actor's behavior, which is idle until the first pass is requested.
+   *
+   * @param onResult receives the result of each pass, including a pass that fails with a bug and
+   *     restarts the actor
+   */
+  public static Behavior<NodeEffect.Reconcile> create(
+      Reconciler reconciler, StatusRegistry statusRegistry, Consumer<NodeInput> onResult) {
+    return Behaviors.receive(NodeEffect.Reconcile.class)
+        .onAnyMessage(pass -> {
+          onResult.accept(reconcile(pass, reconciler, statusRegistry));
+          return Behaviors.same();
+        })
+        .onSignal(
+            PreRestart.class,
+            _ -> {
+              statusRegistry.publish(
+                  new StatusRegistry.LastReconcileResult(statusRegistry.host().plan(), false));
+              onResult.accept(new NodeInput.ReconcileFailed());
+              return Behaviors.same();
+            })
+        .build();
+  }
+
+  private static NodeInput reconcile(
+      NodeEffect.Reconcile pass, Reconciler reconciler, StatusRegistry statusRegistry) {
+    try {
+      boolean complete =
+          pass.kind() == ReconcileKind.REASONS_ONLY
+              || reconciler.reconcile(pass.plan(), pass.kind() == ReconcileKind.DRIFT);
+      statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), complete));
+      return complete
+          ? new NodeInput.PlanApplied(pass.plan())
+          : new NodeInput.PlanPartlyApplied(pass.plan());
+    } catch (IOException failed) {
+      LOG.debug("failed to apply the routes or the firewall; will retry", failed);
+      statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), false));
+      return new NodeInput.ReconcileFailed();
     }
-
-    private static NodeInput reconcile(
-            NodeEffect.Reconcile pass, Reconciler reconciler, StatusRegistry statusRegistry) {
-        try {
-            boolean complete =
-                    pass.kind() == ReconcileKind.REASONS_ONLY
-                            || reconciler.reconcile(
-                                    pass.plan(), pass.kind() == ReconcileKind.DRIFT);
-            statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), complete));
-            return complete
-                    ? new NodeInput.PlanApplied(pass.plan())
-                    : new NodeInput.PlanPartlyApplied(pass.plan());
-        } catch (IOException failed) {
-            LOG.debug("failed to apply the routes or the firewall; will retry", failed);
-            statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), false));
-            return new NodeInput.ReconcileFailed();
-        }
-    }
+  }
 }

@@ -17,29 +17,29 @@ import java.util.function.Function;
  *     must not be enabled while it fails
  */
 public record ReconcileStage<R extends HostResource>(
-        String name,
-        boolean isProtective,
-        Driver<R> driver,
-        Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
-    /**
-     * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are
-     * enabled, such as the routes or the firewall.
-     */
-    public static <R extends HostResource> ReconcileStage<R> protective(
-            String name,
-            Driver<R> driver,
-            Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
-        return new ReconcileStage<>(name, true, driver, desired);
-    }
+    String name,
+    boolean isProtective,
+    Driver<R> driver,
+    Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
+  /**
+   * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are
+   * enabled, such as the routes or the firewall.
+   */
+  public static <R extends HostResource> ReconcileStage<R> protective(
+      String name,
+      Driver<R> driver,
+      Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
+    return new ReconcileStage<>(name, true, driver, desired);
+  }
 
-    /**
-     * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or
-     * IPsec configuration.
-     */
-    public static <R extends HostResource> ReconcileStage<R> dependent(
-            String name,
-            Driver<R> driver,
-            Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
-        return new ReconcileStage<>(name, false, driver, desired);
-    }
+  /**
+   * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or
+   * IPsec configuration.
+   */
+  public static <R extends HostResource> ReconcileStage<R> dependent(
+      String name,
+      Driver<R> driver,
+      Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
+    return new ReconcileStage<>(name, false, driver, desired);
+  }
 }

@@ -29,113 +29,110 @@ import java.util.function.Predicate;
  * directory, and raises a fault when the certificate has expired. Thread-safe.
  */
 public final class NodeCertificateManager {
-    /**
-     * The name of the PEM copy of the certificate, which is written at each renewal because opening
-     * the key stores is slow on an edge node.
-     */
-    public static final String FILE = "node.crt";
+  /**
+   * The name of the PEM copy of the certificate, which is written at each renewal because opening
+   * the key stores is slow on an edge node.
+   */
+  public static final String FILE = "node.crt";
 
-    private static final String COMPONENT = "certificate";
+  private static final String COMPONENT = "certificate";
 
-    /**
-     * The maximum interval between two checks of the certificate's expiry. A single timer for the
-     * expiry time is not enough, because the host's clock may be changed.
-     */
-    private static final Duration MAX_CHECK_INTERVAL = Duration.ofHours(1);
+  /**
+   * The maximum interval between two checks of the certificate's expiry. A single timer for the
+   * expiry time is not enough, because the host's clock may be changed.
+   */
+  private static final Duration MAX_CHECK_INTERVAL = Duration.ofHours(1);
 
-    private final Path enrollment;
-    private final Predicate<RecordPublicKey> isAuthority;
-    private final ActiveProblems problems;
-    private CompletableFuture<Void> nextCheck = new CompletableFuture<>();
+  private final Path enrollment;
+  private final Predicate<RecordPublicKey> isAuthority;
+  private final ActiveProblems problems;
+  private CompletableFuture<Void> nextCheck = new CompletableFuture<>();
 
-    public NodeCertificateManager(
-            Path enrollment, Predicate<RecordPublicKey> isAuthority, ActiveProblems problems) {
-        this.enrollment = enrollment;
-        this.isAuthority = isAuthority;
-        this.problems = problems;
+  public NodeCertificateManager(
+      Path enrollment, Predicate<RecordPublicKey> isAuthority, ActiveProblems problems) {
+    this.enrollment = enrollment;
+    this.isAuthority = isAuthority;
+    this.problems = problems;
+  }
+
+  /**
+   * Verifies and installs a renewal. Returns the {@linkplain CertificateRenewal#receipt receipt},
+   * or an error message if the renewal was rejected.
+   */
+  public synchronized String install(String line) {
+    try {
+      write(CertificateRenewal.read(line, isAuthority, this::trustedCas));
+      checkExpiry();
+      return CertificateRenewal.receipt(line);
+    } catch (IOException | UncheckedIOException | IllegalArgumentException rejected) {
+      return "the node rejected the renewed certificate: " + rejected.getMessage();
     }
+  }
 
-    /**
-     * Verifies and installs a renewal. Returns the {@linkplain CertificateRenewal#receipt receipt},
-     * or an error message if the renewal was rejected.
-     */
-    public synchronized String install(String line) {
-        try {
-            write(CertificateRenewal.read(line, isAuthority, this::trustedCas));
-            checkExpiry();
-            return CertificateRenewal.receipt(line);
-        } catch (IOException | UncheckedIOException | IllegalArgumentException rejected) {
-            return "the node rejected the renewed certificate: " + rejected.getMessage();
-        }
+  /**
+   * Writes the trust store, the key store and the PEM copy. A crash between two writes is harmless,
+   * because no step of a CA rollover changes both the trusted CAs and the issuer.
+   */
+  private void write(CertificateRenewal renewal) throws IOException {
+    var keys = IkeKeys.fromPem(SecretFile.text(enrollment.resolve("ike.key")));
+    if (!IkeKeys.ikeKey(renewal.certificate().getPublicKey()).equals(keys.ikeKey())) {
+      throw new IllegalArgumentException("the certificate is not for this node's key");
     }
+    var stores = TlsStores.in(enrollment);
+    var password = stores.password();
+    var trusted = renewal.trusted();
+    var identity = new TlsIdentity(keys.privateKey(), renewal.certificate(), trusted.getFirst());
+    AtomicFile.writeSecret(
+        stores.trustStore(),
+        trusted.size() == 1
+            ? identity.trustStore(password)
+            : identity.trustStore(password, trusted.getLast()));
+    AtomicFile.writeSecret(stores.keyStore(), identity.keyStore(password));
+    AtomicFile.writeSecret(enrollment.resolve(FILE), Certificates.toPem(renewal.certificate()));
+  }
 
-    /**
-     * Writes the trust store, the key store and the PEM copy. A crash between two writes is
-     * harmless, because no step of a CA rollover changes both the trusted CAs and the issuer.
-     */
-    private void write(CertificateRenewal renewal) throws IOException {
-        var keys = IkeKeys.fromPem(SecretFile.text(enrollment.resolve("ike.key")));
-        if (!IkeKeys.ikeKey(renewal.certificate().getPublicKey()).equals(keys.ikeKey())) {
-            throw new IllegalArgumentException("the certificate is not for this node's key");
-        }
-        var stores = TlsStores.in(enrollment);
-        var password = stores.password();
-        var trusted = renewal.trusted();
-        var identity =
-                new TlsIdentity(keys.privateKey(), renewal.certificate(), trusted.getFirst());
-        AtomicFile.writeSecret(
-                stores.trustStore(),
-                trusted.size() == 1
-                        ? identity.trustStore(password)
-                        : identity.trustStore(password, trusted.getLast()));
-        AtomicFile.writeSecret(stores.keyStore(), identity.keyStore(password));
-        AtomicFile.writeSecret(enrollment.resolve(FILE), Certificates.toPem(renewal.certificate()));
+  /**
+   * Checks now whether the certificate has expired, and schedules the next check for its expiry or
+   * within an hour.
+   */
+  public synchronized void checkExpiry() {
+    nextCheck.cancel(false);
+    var file = enrollment.resolve(FILE);
+    if (Files.notExists(file)) {
+      return;
     }
+    var delay = MAX_CHECK_INTERVAL;
+    try {
+      var expiresAt = Certificates.fromPem(SecretFile.text(file)).getNotAfter().toInstant();
+      var left = Duration.between(Instant.now(), expiresAt);
+      if (left.isPositive()) {
+        problems.clear(COMPONENT);
+        delay = left.compareTo(delay) < 0 ? left : delay;
+      } else {
+        problems.set(
+            COMPONENT,
+            Problem.error(
+                "this node's certificate expired at %s: tunnels are not affected, and the certificate is renewed as soon as the authority can reach the node"
+                    .formatted(expiresAt),
+                "if the authority can reach it, check this host's clock"));
+      }
+    } catch (IOException | IllegalArgumentException damaged) {
+      problems.set(
+          COMPONENT,
+          Problem.error(
+              "cannot read %s (%s)".formatted(file, damaged.getMessage()), "delete the file"));
+    }
+    nextCheck =
+        CompletableFuture.runAsync(
+            this::checkExpiry,
+            CompletableFuture.delayedExecutor(delay.toMillis() + 1, TimeUnit.MILLISECONDS));
+  }
 
-    /**
-     * Checks now whether the certificate has expired, and schedules the next check for its expiry
-     * or within an hour.
-     */
-    public synchronized void checkExpiry() {
-        nextCheck.cancel(false);
-        var file = enrollment.resolve(FILE);
-        if (Files.notExists(file)) {
-            return;
-        }
-        var delay = MAX_CHECK_INTERVAL;
-        try {
-            var expiresAt = Certificates.fromPem(SecretFile.text(file)).getNotAfter().toInstant();
-            var left = Duration.between(Instant.now(), expiresAt);
-            if (left.isPositive()) {
-                problems.clear(COMPONENT);
-                delay = left.compareTo(delay) < 0 ? left : delay;
-            } else {
-                problems.set(
-                        COMPONENT,
-                        Problem.error(
-                                "this node's certificate expired at %s: tunnels are not affected, and the certificate is renewed as soon as the authority can reach the node"
-                                        .formatted(expiresAt),
-                                "if the authority can reach it, check this host's clock"));
-            }
-        } catch (IOException | IllegalArgumentException damaged) {
-            problems.set(
-                    COMPONENT,
-                    Problem.error(
-                            "cannot read %s (%s)".formatted(file, damaged.getMessage()),
-                            "delete the file"));
-        }
-        nextCheck =
-                CompletableFuture.runAsync(
-                        this::checkExpiry,
-                        CompletableFuture.delayedExecutor(
-                                delay.toMillis() + 1, TimeUnit.MILLISECONDS));
+  private Set<X509Certificate> trustedCas() {
+    try {
+      return TlsContexts.trusted(TlsStores.in(enrollment));
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
     }
-
-    private Set<X509Certificate> trustedCas() {
-        try {
-            return TlsContexts.trusted(TlsStores.in(enrollment));
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
-        }
-    }
+  }
 }

@@ -18,36 +18,36 @@ import java.util.function.Consumer;
  * @param <M> the type of the messages
  */
 final class FairQueue<S, M> {
-    private final SequencedMap<S, Queue<M>> queues = new LinkedHashMap<>();
-    private final Consumer<FairQueue<S, M>> notifyActor;
+  private final SequencedMap<S, Queue<M>> queues = new LinkedHashMap<>();
+  private final Consumer<FairQueue<S, M>> notifyActor;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param notifyActor sends the actor a notification about the given queue; must not block
-     */
-    FairQueue(Consumer<FairQueue<S, M>> notifyActor) {
-        this.notifyActor = notifyActor;
-    }
+  /**
+   * Creates an empty queue.
+   *
+   * @param notifyActor sends the actor a notification about the given queue; must not block
+   */
+  FairQueue(Consumer<FairQueue<S, M>> notifyActor) {
+    this.notifyActor = notifyActor;
+  }
 
-    synchronized void add(S sender, M message) {
-        boolean wasEmpty = queues.isEmpty();
-        queues.computeIfAbsent(sender, _ -> new ArrayDeque<>()).add(message);
-        if (wasEmpty) {
-            notifyActor.accept(this);
-        }
+  synchronized void add(S sender, M message) {
+    boolean wasEmpty = queues.isEmpty();
+    queues.computeIfAbsent(sender, _ -> new ArrayDeque<>()).add(message);
+    if (wasEmpty) {
+      notifyActor.accept(this);
     }
+  }
 
-    /** Removes the oldest message of the next sender, and notifies the actor if more remain. */
-    synchronized M take() {
-        var next = queues.pollFirstEntry();
-        var message = next.getValue().remove();
-        if (!next.getValue().isEmpty()) {
-            queues.put(next.getKey(), next.getValue());
-        }
-        if (!queues.isEmpty()) {
-            notifyActor.accept(this);
-        }
-        return message;
+  /** Removes the oldest message of the next sender, and notifies the actor if more remain. */
+  synchronized M take() {
+    var next = queues.pollFirstEntry();
+    var message = next.getValue().remove();
+    if (!next.getValue().isEmpty()) {
+      queues.put(next.getKey(), next.getValue());
     }
+    if (!queues.isEmpty()) {
+      notifyActor.accept(this);
+    }
+    return message;
+  }
 }

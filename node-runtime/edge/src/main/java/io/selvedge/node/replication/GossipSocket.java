@@ -30,131 +30,128 @@ import org.slf4j.LoggerFactory;
  * channel. Thread-safe.
  */
 public final class GossipSocket implements DatagramTransport {
-    private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    private final InetSocketAddress localAddress;
-    private final String name;
-    private final BiConsumer<IpAddress, Bytes> received;
-    private final ActiveProblems problems;
-    private volatile @Nullable DatagramChannel channel;
-    private boolean closed;
+  private final InetSocketAddress localAddress;
+  private final String name;
+  private final BiConsumer<IpAddress, Bytes> received;
+  private final ActiveProblems problems;
+  private volatile @Nullable DatagramChannel channel;
+  private boolean closed;
 
-    private GossipSocket(
-            InetSocketAddress localAddress,
-            String name,
-            BiConsumer<IpAddress, Bytes> received,
-            ActiveProblems problems) {
-        this.localAddress = localAddress;
-        this.name = name;
-        this.received = received;
-        this.problems = problems;
+  private GossipSocket(
+      InetSocketAddress localAddress,
+      String name,
+      BiConsumer<IpAddress, Bytes> received,
+      ActiveProblems problems) {
+    this.localAddress = localAddress;
+    this.name = name;
+    this.received = received;
+    this.problems = problems;
+  }
+
+  /**
+   * Binds to the fabric address and starts listening, either now or as soon as the port is free.
+   *
+   * @param name the name of the listener thread, and of the fault that is raised while the bind
+   *     fails
+   * @param received receives the sender and the content of each datagram, on the socket's own
+   *     thread
+   */
+  public static GossipSocket open(
+      IpAddress localAddress,
+      int port,
+      String name,
+      BiConsumer<IpAddress, Bytes> received,
+      ActiveProblems problems) {
+    var address = new InetSocketAddress(localAddress.toInetAddress(), port);
+    var socket = new GossipSocket(address, name, received, problems);
+    if (!socket.bind()) {
+      socket.bindInBackground();
     }
+    return socket;
+  }
 
-    /**
-     * Binds to the fabric address and starts listening, either now or as soon as the port is free.
-     *
-     * @param name the name of the listener thread, and of the fault that is raised while the bind
-     *     fails
-     * @param received receives the sender and the content of each datagram, on the socket's own
-     *     thread
-     */
-    public static GossipSocket open(
-            IpAddress localAddress,
-            int port,
-            String name,
-            BiConsumer<IpAddress, Bytes> received,
-            ActiveProblems problems) {
-        var address = new InetSocketAddress(localAddress.toInetAddress(), port);
-        var socket = new GossipSocket(address, name, received, problems);
-        if (!socket.bind()) {
-            socket.bindInBackground();
-        }
-        return socket;
-    }
+  private void bindInBackground() {
+    Thread.ofVirtual()
+        .name(name + "-binds")
+        .start(() -> {
+          while (!bind()) {
+            LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
+          }
+        });
+  }
 
-    private void bindInBackground() {
-        Thread.ofVirtual()
-                .name(name + "-binds")
-                .start(() -> {
-                    while (!bind()) {
-                        LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
-                    }
-                });
+  private synchronized void replace(DatagramChannel gone) {
+    if (gone.equals(channel) && !closed) {
+      channel = null;
+      bindInBackground();
     }
+  }
 
-    private synchronized void replace(DatagramChannel gone) {
-        if (gone.equals(channel) && !closed) {
-            channel = null;
-            bindInBackground();
-        }
+  /**
+   * Tries to bind the socket. Returns true if it is now bound or has been closed, so that no retry
+   * is needed.
+   */
+  private synchronized boolean bind() {
+    if (closed) {
+      return true;
     }
+    try {
+      var opened = DatagramChannel.open();
+      try {
+        opened.bind(localAddress);
+      } catch (IOException bindFailed) {
+        opened.close();
+        throw bindFailed;
+      }
+      DatagramListener.start(
+          opened,
+          name,
+          SignedEnvelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
+          (from, datagram) ->
+              received.accept(IpAddress.of(from.getAddress().getAddress()), datagram));
+      channel = opened;
+      problems.clear(name);
+      return true;
+    } catch (IOException bindFailed) {
+      problems.set(
+          name,
+          Problem.error(
+              "cannot bind UDP port %d on %s: %s"
+                  .formatted(
+                      localAddress.getPort(),
+                      localAddress.getAddress().getHostAddress(),
+                      bindFailed.getMessage()),
+              "stop the program that uses the port (find it with 'ss -lunp')"));
+      return false;
+    }
+  }
 
-    /**
-     * Tries to bind the socket. Returns true if it is now bound or has been closed, so that no
-     * retry is needed.
-     */
-    private synchronized boolean bind() {
-        if (closed) {
-            return true;
-        }
-        try {
-            var opened = DatagramChannel.open();
-            try {
-                opened.bind(localAddress);
-            } catch (IOException bindFailed) {
-                opened.close();
-                throw bindFailed;
-            }
-            DatagramListener.start(
-                    opened,
-                    name,
-                    SignedEnvelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
-                    (from, datagram) ->
-                            received.accept(
-                                    IpAddress.of(from.getAddress().getAddress()), datagram));
-            channel = opened;
-            problems.clear(name);
-            return true;
-        } catch (IOException bindFailed) {
-            problems.set(
-                    name,
-                    Problem.error(
-                            "cannot bind UDP port %d on %s: %s"
-                                    .formatted(
-                                            localAddress.getPort(),
-                                            localAddress.getAddress().getHostAddress(),
-                                            bindFailed.getMessage()),
-                            "stop the program that uses the port (find it with 'ss -lunp')"));
-            return false;
-        }
+  @Override
+  public void send(IpAddress to, Bytes datagram) {
+    var open = channel;
+    if (open == null) {
+      return;
     }
+    try {
+      open.send(
+          ByteBuffer.wrap(datagram.toArray()),
+          new InetSocketAddress(to.toInetAddress(), localAddress.getPort()));
+    } catch (ClosedChannelException interrupted) {
+      replace(open);
+    } catch (IOException lost) {
+      LOG.atDebug().addKeyValue("to", to).log("failed to send a datagram: {}", lost.getMessage());
+    }
+  }
 
-    @Override
-    public void send(IpAddress to, Bytes datagram) {
-        var open = channel;
-        if (open == null) {
-            return;
-        }
-        try {
-            open.send(
-                    ByteBuffer.wrap(datagram.toArray()),
-                    new InetSocketAddress(to.toInetAddress(), localAddress.getPort()));
-        } catch (ClosedChannelException interrupted) {
-            replace(open);
-        } catch (IOException lost) {
-            LOG.atDebug()
-                    .addKeyValue("to", to)
-                    .log("failed to send a datagram: {}", lost.getMessage());
-        }
+  @Override
+  public synchronized void close() throws IOException {
+    closed = true;
+    problems.clear(name);
+    if (channel != null) {
+      channel.close();
     }
-
-    @Override
-    public synchronized void close() throws IOException {
-        closed = true;
-        problems.clear(name);
-        if (channel != null) {
-            channel.close();
-        }
-    }
+  }
 }

@@ -8,26 +8,26 @@ import io.selvedge.replication.index.IndexedRecordSet;
 
 /** Counts the gossip datagrams and bytes that a node sends and receives. Not thread-safe. */
 final class GossipTraffic {
-    private long sent;
-    private long sentBytes;
-    private long received;
-    private long receivedBytes;
+  private long sent;
+  private long sentBytes;
+  private long received;
+  private long receivedBytes;
 
-    void sent(Bytes datagram) {
-        sent++;
-        sentBytes += datagram.size();
-    }
+  void sent(Bytes datagram) {
+    sent++;
+    sentBytes += datagram.size();
+  }
 
-    void received(Bytes datagram) {
-        received++;
-        receivedBytes += datagram.size();
-    }
+  void received(Bytes datagram) {
+    received++;
+    receivedBytes += datagram.size();
+  }
 
-    /**
-     * Returns the traffic counters together with the current number and size of the stored records.
-     */
-    GossipStats snapshot(IndexedRecordSet records) {
-        return new GossipStats(
-                records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);
-    }
+  /**
+   * Returns the traffic counters together with the current number and size of the stored records.
+   */
+  GossipStats snapshot(IndexedRecordSet records) {
+    return new GossipStats(
+        records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);
+  }
 }

@@ -25,87 +25,84 @@ import org.slf4j.LoggerFactory;
  * #refresh}. Not thread-safe.
  */
 final class LanAnnouncer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);
 
-    private final NodeSettings settings;
-    private final NodeIdentity identity;
-    private final Consumer<Bytes> onAnnouncement;
-    private SortedSet<IkeKey> audience = Collections.emptySortedSet();
-    private @Nullable LanAnnouncementCipher cipher;
-    private @Nullable LanMulticastSocket socket;
-    private boolean warned;
+  private final NodeSettings settings;
+  private final NodeIdentity identity;
+  private final Consumer<Bytes> onAnnouncement;
+  private SortedSet<IkeKey> audience = Collections.emptySortedSet();
+  private @Nullable LanAnnouncementCipher cipher;
+  private @Nullable LanMulticastSocket socket;
+  private boolean warned;
 
-    LanAnnouncer(NodeSettings settings, NodeIdentity identity, Consumer<Bytes> onAnnouncement) {
-        this.settings = settings;
-        this.identity = identity;
-        this.onAnnouncement = onAnnouncement;
+  LanAnnouncer(NodeSettings settings, NodeIdentity identity, Consumer<Bytes> onAnnouncement) {
+    this.settings = settings;
+    this.identity = identity;
+    this.onAnnouncement = onAnnouncement;
+  }
+
+  /**
+   * Updates from the view the set of nodes with which announcements are exchanged. The socket is
+   * not opened while that set is empty.
+   */
+  void updateView(View view) {
+    if (settings.lan() == null) {
+      return;
     }
-
-    /**
-     * Updates from the view the set of nodes with which announcements are exchanged. The socket is
-     * not opened while that set is empty.
-     */
-    void updateView(View view) {
-        if (settings.lan() == null) {
-            return;
-        }
-        var now = LanAnnouncementRecipients.of(identity.subject(), view);
-        if (!now.equals(audience)) {
-            audience = now;
-            cipher = cipher == null ? null : cipher.withRecipients(audience);
-            if (socket != null && cipher != null) {
-                socket.cipher(cipher);
-            }
-            refresh();
-        }
+    var now = LanAnnouncementRecipients.of(identity.subject(), view);
+    if (!now.equals(audience)) {
+      audience = now;
+      cipher = cipher == null ? null : cipher.withRecipients(audience);
+      if (socket != null && cipher != null) {
+        socket.cipher(cipher);
+      }
+      refresh();
     }
+  }
 
-    /** Opens or reopens the LAN socket if necessary, and updates it for the current interfaces. */
-    void refresh() {
-        var lanSettings = settings.lan();
-        if (lanSettings == null || (socket == null && audience.isEmpty())) {
-            return;
-        }
-        try {
-            if (socket != null && !socket.isUsable()) {
-                socket.close();
-                socket = null;
-            }
-            if (socket == null) {
-                socket =
-                        LanMulticastSocket.open(
-                                lanSettings.port(), settings.managedDevices(), onAnnouncement);
-                if (cipher == null) {
-                    cipher =
-                            LanAnnouncementCipher.of(identity.ikeKey(), new SecureRandom())
-                                    .withRecipients(audience);
-                }
-                socket.cipher(cipher);
-            }
-            socket.joinNewDevices();
-            warned = false;
-        } catch (IOException failed) {
-            if (!warned) {
-                LOG.atWarn()
-                        .addKeyValue("port", lanSettings.port())
-                        .log(
-                                "failed to set up LAN announcements, will retry: {}",
-                                failed.getMessage());
-            }
-            warned = true;
-        }
+  /** Opens or reopens the LAN socket if necessary, and updates it for the current interfaces. */
+  void refresh() {
+    var lanSettings = settings.lan();
+    if (lanSettings == null || (socket == null && audience.isEmpty())) {
+      return;
     }
+    try {
+      if (socket != null && !socket.isUsable()) {
+        socket.close();
+        socket = null;
+      }
+      if (socket == null) {
+        socket =
+            LanMulticastSocket.open(lanSettings.port(), settings.managedDevices(), onAnnouncement);
+        if (cipher == null) {
+          cipher =
+              LanAnnouncementCipher.of(identity.ikeKey(), new SecureRandom())
+                  .withRecipients(audience);
+        }
+        socket.cipher(cipher);
+      }
+      socket.joinNewDevices();
+      warned = false;
+    } catch (IOException failed) {
+      if (!warned) {
+        LOG.atWarn()
+            .addKeyValue("port", lanSettings.port())
+            .log("failed to set up LAN announcements, will retry: {}", failed.getMessage());
+      }
+      warned = true;
+    }
+  }
 
-    void announce(Bytes announcement) {
-        if (socket != null) {
-            socket.announce(announcement);
-        }
+  void announce(Bytes announcement) {
+    if (socket != null) {
+      socket.announce(announcement);
     }
+  }
 
-    @Override
-    public void close() throws IOException {
-        if (socket != null) {
-            socket.close();
-        }
+  @Override
+  public void close() throws IOException {
+    if (socket != null) {
+      socket.close();
     }
+  }
 }

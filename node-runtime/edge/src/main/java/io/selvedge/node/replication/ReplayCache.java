@@ -13,22 +13,22 @@ import java.time.Instant;
  * the mailbox quota of new announcements. Not thread-safe.
  */
 final class ReplayCache {
-    /**
-     * The time for which an announcement is remembered, which is shorter than a node's announcement
-     * interval.
-     */
-    static final Duration TTL = Duration.ofSeconds(5);
+  /**
+   * The time for which an announcement is remembered, which is shorter than a node's announcement
+   * interval.
+   */
+  static final Duration TTL = Duration.ofSeconds(5);
 
-    private static final int CAPACITY = 4_096;
+  private static final int CAPACITY = 4_096;
 
-    private final BoundedCache<Bytes, Instant> accepted = new BoundedCache<>(CAPACITY);
+  private final BoundedCache<Bytes, Instant> accepted = new BoundedCache<>(CAPACITY);
 
-    boolean contains(Bytes announcement, Instant now) {
-        var at = accepted.get(Sha256.of(announcement));
-        return at != null && Duration.between(at, now).compareTo(TTL) < 0;
-    }
+  boolean contains(Bytes announcement, Instant now) {
+    var at = accepted.get(Sha256.of(announcement));
+    return at != null && Duration.between(at, now).compareTo(TTL) < 0;
+  }
 
-    void add(Bytes announcement, Instant now) {
-        accepted.put(Sha256.of(announcement), now);
-    }
+  void add(Bytes announcement, Instant now) {
+    accepted.put(Sha256.of(announcement), now);
+  }
 }

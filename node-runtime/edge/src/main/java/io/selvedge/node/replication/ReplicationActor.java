@@ -68,629 +68,597 @@ import org.slf4j.LoggerFactory;
  * view. A disk error restarts the actor.
  */
 public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Command> {
-    private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
+  private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
 
-    /** The interval at which an idle node runs two gossip ticks together. */
-    private static final Duration IDLE_TICK = Duration.ofMillis(1_600);
+  /** The interval at which an idle node runs two gossip ticks together. */
+  private static final Duration IDLE_TICK = Duration.ofMillis(1_600);
 
-    /** The number of gossip ticks between two status updates. */
-    private static final int STATUS_EVERY = 2;
+  /** The number of gossip ticks between two status updates. */
+  private static final int STATUS_EVERY = 2;
 
-    /**
-     * The pause after a tick while datagrams wait, as a multiple of the tick's duration. Ticks
-     * start new exchanges, and would otherwise leave no time to finish any.
-     */
-    private static final int BUSY_TICK_PAUSE_FACTOR = 9;
+  /**
+   * The pause after a tick while datagrams wait, as a multiple of the tick's duration. Ticks start
+   * new exchanges, and would otherwise leave no time to finish any.
+   */
+  private static final int BUSY_TICK_PAUSE_FACTOR = 9;
 
-    /**
-     * The period for which a cloud node is considered reachable after its last message. It allows
-     * for the polling interval of an idle node, and for repeated polls on a link with loss.
-     */
-    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(40);
+  /**
+   * The period for which a cloud node is considered reachable after its last message. It allows for
+   * the polling interval of an idle node, and for repeated polls on a link with loss.
+   */
+  private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(40);
 
-    /**
-     * The sender key for all LAN announcements. They share one quota, because their senders are not
-     * authenticated at this point.
-     */
-    private static final String LAN = "lan";
+  /**
+   * The sender key for all LAN announcements. They share one quota, because their senders are not
+   * authenticated at this point.
+   */
+  private static final String LAN = "lan";
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicationActor.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicationActor.class);
 
-    /** The messages that the replication actor accepts. */
-    public sealed interface Command {}
+  /** The messages that the replication actor accepts. */
+  public sealed interface Command {}
 
-    /**
-     * A gossip datagram received from a fabric address, with its arrival time according to {@link
-     * MonotonicClock#nowMillis}.
-     */
-    private record DatagramReceived(IpAddress from, Bytes datagram, long at) {}
+  /**
+   * A gossip datagram received from a fabric address, with its arrival time according to {@link
+   * MonotonicClock#nowMillis}.
+   */
+  private record DatagramReceived(IpAddress from, Bytes datagram, long at) {}
 
-    /**
-     * Signals that a queue of gossip datagrams is not empty. The actor's other messages overtake
-     * them.
-     */
-    private record DatagramsQueued(FairQueue<String, DatagramReceived> queue) implements Command {}
+  /**
+   * Signals that a queue of gossip datagrams is not empty. The actor's other messages overtake
+   * them.
+   */
+  private record DatagramsQueued(FairQueue<String, DatagramReceived> queue) implements Command {}
 
-    /** A gossip datagram that arrived at this connector's control address. */
-    private record RemoteClusterDatagramReceived(IpAddress from, Bytes datagram) {}
+  /** A gossip datagram that arrived at this connector's control address. */
+  private record RemoteClusterDatagramReceived(IpAddress from, Bytes datagram) {}
 
-    /**
-     * Signals that a queue of datagrams from other clusters is not empty. The message refers to the
-     * queue because the mailbox outlives a restart of the actor.
-     */
-    private record RemoteClusterDatagramsQueued(
-            FairQueue<Cidr, RemoteClusterDatagramReceived> queue) implements Command {}
+  /**
+   * Signals that a queue of datagrams from other clusters is not empty. The message refers to the
+   * queue because the mailbox outlives a restart of the actor.
+   */
+  private record RemoteClusterDatagramsQueued(FairQueue<Cidr, RemoteClusterDatagramReceived> queue)
+      implements Command {}
 
-    /** An announcement received on the LAN. */
-    private record AnnouncementReceived(Bytes announcement) implements Command {}
+  /** An announcement received on the LAN. */
+  private record AnnouncementReceived(Bytes announcement) implements Command {}
 
-    /** Adds the records that the authority on this node has published. */
-    public record PublishAuthorityRecords(Collection<SignedRecord> records) implements Command {}
+  /** Adds the records that the authority on this node has published. */
+  public record PublishAuthorityRecords(Collection<SignedRecord> records) implements Command {}
 
-    /** Publishes a payload in one of this node's own records. */
-    public record PublishLocalRecord(Payload payload) implements Command {}
+  /** Publishes a payload in one of this node's own records. */
+  public record PublishLocalRecord(Payload payload) implements Command {}
 
-    /** Sets all Services that this connector exports, by part name. */
-    public record PublishExports(TrustedServices parts) implements Command {}
+  /** Sets all Services that this connector exports, by part name. */
+  public record PublishExports(TrustedServices parts) implements Command {}
 
-    /** Sets the control addresses of the remote connectors that are currently reachable. */
-    public record UpdateRemoteConnectors(Set<IpAddress> reachable) implements Command {}
+  /** Sets the control addresses of the remote connectors that are currently reachable. */
+  public record UpdateRemoteConnectors(Set<IpAddress> reachable) implements Command {}
 
-    /** A request for all stored records that were signed with the given key. */
-    public record GetRecordsBySigner(
-            RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
-            implements Command {}
+  /** A request for all stored records that were signed with the given key. */
+  public record GetRecordsBySigner(
+      RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer) implements Command {}
 
-    /** Updates the set of peers that are currently reachable. */
-    public record UpdateReachablePeers(SortedSet<Subject> peers) implements Command {}
+  /** Updates the set of peers that are currently reachable. */
+  public record UpdateReachablePeers(SortedSet<Subject> peers) implements Command {}
 
-    /** Updates the public endpoints from which a connector sees its peers connect, by peer. */
-    public record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
-        public EndpointsObserved {
-            peers = new TreeMap<>(peers);
-        }
+  /** Updates the public endpoints from which a connector sees its peers connect, by peer. */
+  public record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
+    public EndpointsObserved {
+      peers = new TreeMap<>(peers);
     }
+  }
 
-    /**
-     * Signals that this node has stopped using its direct path to a peer and has fallen back to the
-     * relay.
-     */
-    public record FellBackToRelay(Subject peer) implements Command {}
+  /**
+   * Signals that this node has stopped using its direct path to a peer and has fallen back to the
+   * relay.
+   */
+  public record FellBackToRelay(Subject peer) implements Command {}
 
-    /** Signals that the host has the node's fabric address, so the gossip socket can be bound. */
-    public record AddressAssigned(IpAddress address) implements Command {}
+  /** Signals that the host has the node's fabric address, so the gossip socket can be bound. */
+  public record AddressAssigned(IpAddress address) implements Command {}
 
-    private record DebounceElapsed() implements Command {}
+  private record DebounceElapsed() implements Command {}
 
-    private record GossipTick() implements Command {}
+  private record GossipTick() implements Command {}
 
-    private record ScanUnderlay() implements Command {}
+  private record ScanUnderlay() implements Command {}
 
-    private final TimerScheduler<Command> timers;
-    private final AdaptiveTicker<Command> gossipTicker;
-    private final AdaptiveTicker<Command> scanTicker;
-    private final ViewDebouncer debouncer = new ViewDebouncer();
-    private final NodeSettings settings;
-    private final Subject self;
-    private final FileRecordStore file;
-    private final FileRecordStore policySnapshot;
-    private final ReservedVersionFile versions;
-    private final StatusRegistry statusRegistry;
-    private final AddressScanSchedule scans;
-    private final Consumer<NodeInput> core;
-    private final BiConsumer<String, String> onRejected;
-    private final InstantSource clock = MonotonicClock.CLOCK;
-    private final RandomGenerator random = new SplittableRandom();
-    private final UnderlayAddressReader underlay;
-    private final RecordReplica replica;
-    private final LanAnnouncer lan;
-    private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
-    private final MailboxQuota<String> announcements = new MailboxQuota<>();
+  private final TimerScheduler<Command> timers;
+  private final AdaptiveTicker<Command> gossipTicker;
+  private final AdaptiveTicker<Command> scanTicker;
+  private final ViewDebouncer debouncer = new ViewDebouncer();
+  private final NodeSettings settings;
+  private final Subject self;
+  private final FileRecordStore file;
+  private final FileRecordStore policySnapshot;
+  private final ReservedVersionFile versions;
+  private final StatusRegistry statusRegistry;
+  private final AddressScanSchedule scans;
+  private final Consumer<NodeInput> core;
+  private final BiConsumer<String, String> onRejected;
+  private final InstantSource clock = MonotonicClock.CLOCK;
+  private final RandomGenerator random = new SplittableRandom();
+  private final UnderlayAddressReader underlay;
+  private final RecordReplica replica;
+  private final LanAnnouncer lan;
+  private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
+  private final MailboxQuota<String> announcements = new MailboxQuota<>();
 
-    /** The mailbox quota for remote clusters, by control CIDR. Local gossip has its own quota. */
-    private final MailboxQuota<Cidr> remoteDatagrams = new MailboxQuota<>();
+  /** The mailbox quota for remote clusters, by control CIDR. Local gossip has its own quota. */
+  private final MailboxQuota<Cidr> remoteDatagrams = new MailboxQuota<>();
 
-    private final GossipTraffic traffic = new GossipTraffic();
-    private @Nullable GossipSocket socket;
-    private @Nullable GossipSocket controlSocket;
-    private int ticks;
-    private long busyTickDueAt = Long.MIN_VALUE;
+  private final GossipTraffic traffic = new GossipTraffic();
+  private @Nullable GossipSocket socket;
+  private @Nullable GossipSocket controlSocket;
+  private int ticks;
+  private long busyTickDueAt = Long.MIN_VALUE;
 
-    /** The result of {@link #cloudContacts()}, or null if the view has changed since. */
-    private @Nullable List<Subject> cloudContacts;
+  /** The result of {@link #cloudContacts()}, or null if the view has changed since. */
+  private @Nullable List<Subject> cloudContacts;
 
-    private ReplicationActor(
-            ActorContext<Command> context,
-            TimerScheduler<Command> timers,
-            FileRecordStore file,
-            FileRecordStore policySnapshot,
-            NodeSettings settings,
-            NodeIdentity identity,
-            StatusRegistry statusRegistry,
-            LongSupplier changes,
-            Consumer<NodeInput> core,
-            BiConsumer<String, String> onRejected)
-            throws IOException {
-        super(context);
-        this.timers = timers;
-        this.settings = settings;
-        this.statusRegistry = statusRegistry;
-        this.scans = new AddressScanSchedule(changes);
-        this.core = core;
-        this.onRejected = onRejected;
-        this.self = identity.subject();
-        this.file = file;
-        this.policySnapshot = policySnapshot;
-        this.versions = ReservedVersionFile.open(settings.dataDir().resolve("sequence"));
-        statusRegistry.registerQueue("gossip", datagrams::backlog);
-        statusRegistry.registerQueue("lan", announcements::backlog);
-        var actor = context.getSelf();
-        var replays = new ReplayCache();
-        this.lan =
-                new LanAnnouncer(
-                        settings,
-                        identity,
-                        announcement -> {
-                            var now = clock.instant();
-                            if (!replays.contains(announcement, now)
-                                    && announcements.tryAcquire(LAN, announcement.size())) {
-                                replays.add(announcement, now);
-                                actor.tell(new AnnouncementReceived(announcement));
-                            }
-                        });
-        this.underlay = UnderlayAddressReader.of(settings);
-        this.replica =
-                new RecordReplica(
-                        new RecordReplica.Identity(self, identity.signer(), identity.root()),
-                        loadRecords(file),
-                        versions.reserved(),
-                        new RecordVerifier(),
-                        GossipSettings.DEFAULT);
-        replica.restorePolicySnapshot(policySnapshot.load().records());
-        gossipTicker =
-                new AdaptiveTicker<>(
-                        context,
-                        timers,
-                        new GossipTick(),
-                        GossipSettings.DEFAULT.tick(),
-                        IDLE_TICK);
-        scanTicker =
-                new AdaptiveTicker<>(
-                        context,
-                        timers,
-                        new ScanUnderlay(),
-                        UNDERLAY_POLL,
-                        AddressScanSchedule.INTERVAL);
-        statusRegistry.onChange("replication", scanTicker::wake);
-        actor.tell(new ScanUnderlay());
-        try {
-            core.accept(
-                    new NodeInput.HostNetworkChanged(
-                            underlay.prefixes())); // Report the host's network before the first
-            // view, so that the first plan already takes the
-            // local prefixes into account.
-        } catch (IOException unreadable) {
-            LOG.debug("failed to read the host's network; will retry", unreadable);
-        }
-        perform(replica.start(identity.records(), clock.instant(), random));
+  private ReplicationActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      FileRecordStore file,
+      FileRecordStore policySnapshot,
+      NodeSettings settings,
+      NodeIdentity identity,
+      StatusRegistry statusRegistry,
+      LongSupplier changes,
+      Consumer<NodeInput> core,
+      BiConsumer<String, String> onRejected)
+      throws IOException {
+    super(context);
+    this.timers = timers;
+    this.settings = settings;
+    this.statusRegistry = statusRegistry;
+    this.scans = new AddressScanSchedule(changes);
+    this.core = core;
+    this.onRejected = onRejected;
+    this.self = identity.subject();
+    this.file = file;
+    this.policySnapshot = policySnapshot;
+    this.versions = ReservedVersionFile.open(settings.dataDir().resolve("sequence"));
+    statusRegistry.registerQueue("gossip", datagrams::backlog);
+    statusRegistry.registerQueue("lan", announcements::backlog);
+    var actor = context.getSelf();
+    var replays = new ReplayCache();
+    this.lan =
+        new LanAnnouncer(
+            settings,
+            identity,
+            announcement -> {
+              var now = clock.instant();
+              if (!replays.contains(announcement, now)
+                  && announcements.tryAcquire(LAN, announcement.size())) {
+                replays.add(announcement, now);
+                actor.tell(new AnnouncementReceived(announcement));
+              }
+            });
+    this.underlay = UnderlayAddressReader.of(settings);
+    this.replica =
+        new RecordReplica(
+            new RecordReplica.Identity(self, identity.signer(), identity.root()),
+            loadRecords(file),
+            versions.reserved(),
+            new RecordVerifier(),
+            GossipSettings.DEFAULT);
+    replica.restorePolicySnapshot(policySnapshot.load().records());
+    gossipTicker =
+        new AdaptiveTicker<>(
+            context, timers, new GossipTick(), GossipSettings.DEFAULT.tick(), IDLE_TICK);
+    scanTicker =
+        new AdaptiveTicker<>(
+            context, timers, new ScanUnderlay(), UNDERLAY_POLL, AddressScanSchedule.INTERVAL);
+    statusRegistry.onChange("replication", scanTicker::wake);
+    actor.tell(new ScanUnderlay());
+    try {
+      core.accept(
+          new NodeInput.HostNetworkChanged(
+              underlay.prefixes())); // Report the host's network before the first
+      // view, so that the first plan already takes the
+      // local prefixes into account.
+    } catch (IOException unreadable) {
+      LOG.debug("failed to read the host's network; will retry", unreadable);
     }
+    perform(replica.start(identity.records(), clock.instant(), random));
+  }
 
-    /**
-     * Creates the actor's behavior, which starts from the records on disk and the records in the
-     * enrollment directory.
-     *
-     * @param changes a counter that increases whenever the host's interfaces, addresses or routes
-     *     may have changed
-     * @param core receives each new view, and the host's network after each scan
-     * @param onRejected receives the sender and the reason for each rejected message; must not
-     *     block
-     */
-    public static Behavior<Command> create(
-            NodeSettings settings,
-            NodeIdentity identity,
-            StatusRegistry statusRegistry,
-            LongSupplier changes,
-            Consumer<NodeInput> core,
-            BiConsumer<String, String> onRejected) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> {
-                    var file =
-                            FileRecordStore.open(
-                                    settings.dataDir().resolve("records"),
-                                    new SecureRandom(),
-                                    new RecordVerifier());
-                    FileRecordStore policySnapshot = null;
-                    try {
-                        policySnapshot =
-                                FileRecordStore.open(
-                                        settings.dataDir().resolve("policy-snapshot"),
-                                        new SecureRandom(),
-                                        new RecordVerifier());
-                        return new ReplicationActor(
-                                context,
-                                timers,
-                                file,
-                                policySnapshot,
-                                settings,
-                                identity,
-                                statusRegistry,
-                                changes,
-                                core,
-                                onRejected);
-                    } catch (IOException | RuntimeException failed) {
-                        file.close(); // otherwise the next start would find the file locked
-                        if (policySnapshot != null) {
-                            policySnapshot.close();
-                        }
-                        throw failed;
-                    }
-                }));
-    }
-
-    /**
-     * Loads the stored records from disk. Their bodies are evicted from memory after the first
-     * input has been processed, and are then read from disk on demand.
-     */
-    private static IndexedRecordSet loadRecords(FileRecordStore file) {
-        var loaded = file.load();
-        if (loaded.report().damaged()) {
-            LOG.warn(
-                    "corrupt records were found on disk and may be missing until"
-                            + " gossip fetches them again; backup copies: {}",
-                    loaded.report().backups());
-        }
-        var records = new IndexedRecordSet(file);
-        loaded.records().forEach(records::merge);
-        return records;
-    }
-
-    @Override
-    public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(DatagramsQueued.class, queued -> onDatagram(queued.queue().take()))
-                .onMessage(AnnouncementReceived.class, this::onAnnouncement)
-                .onMessage(GossipTick.class, _ -> onTick())
-                .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
-                .onMessage(
-                        PublishAuthorityRecords.class,
-                        publish -> handle(new ReplicaInput.RecordsPublished(publish.records())))
-                .onMessage(
-                        PublishLocalRecord.class,
-                        own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
-                .onMessage(
-                        RemoteClusterDatagramsQueued.class,
-                        queued -> onRemoteDatagram(queued.queue().take()))
-                .onMessage(
-                        PublishExports.class,
-                        exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
-                .onMessage(
-                        UpdateRemoteConnectors.class,
-                        remote ->
-                                handle(
-                                        new ReplicaInput.RemoteConnectorsChanged(
-                                                remote.reachable())))
-                .onMessage(GetRecordsBySigner.class, this::onGetRecords)
-                .onMessage(
-                        UpdateReachablePeers.class,
-                        reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
-                .onMessage(
-                        EndpointsObserved.class,
-                        seen -> handle(new ReplicaInput.EndpointsObserved(seen.peers())))
-                .onMessage(
-                        FellBackToRelay.class,
-                        left -> handle(new ReplicaInput.FellBackToRelay(left.peer())))
-                .onMessage(AddressAssigned.class, this::onAddressAssigned)
-                .onMessage(ScanUnderlay.class, _ -> onUnderlay())
-                .onSignal(PreRestart.class, _ -> release())
-                .onSignal(PostStop.class, _ -> release())
-                .build();
-    }
-
-    private Behavior<Command> onGetRecords(GetRecordsBySigner request) {
-        request.answer().complete(replica.records().recordsOf(request.writer()));
-        return this;
-    }
-
-    private Behavior<Command> onAddressAssigned(AddressAssigned assigned) {
-        if (socket == null) {
-            var actor = getContext().getSelf();
-            // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
-            var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
-            // All senders share one key, so that datagrams stay in the order of their arrival.
-            var queue =
-                    new FairQueue<String, DatagramReceived>(
-                            each -> actor.tell(new DatagramsQueued(each)));
-            socket =
-                    GossipSocket.open(
-                            assigned.address(),
-                            settings.controlPort(),
-                            "gossip",
-                            (from, datagram) -> {
-                                var now = clock.instant();
-                                int cost = SignedDatagram.cost(datagram.size());
-                                if (!statusRegistry.floodDetector().admitGossip(from, now)
-                                        || !rates.tryTake(from, cost, now)) {
-                                    datagrams.shed();
-                                } else if (datagrams.tryAcquire(from, datagram.size())) {
-                                    queue.add(
-                                            "",
-                                            new DatagramReceived(
-                                                    from, datagram, MonotonicClock.nowMillis()));
-                                }
-                            },
-                            statusRegistry.problems());
-        }
-        return this;
-    }
-
-    private Behavior<Command> onDatagram(DatagramReceived in) throws IOException {
-        datagrams.release(in.from(), in.datagram().size());
-        traffic.received(in.datagram());
-        if (datagrams.isTooLate(
-                Duration.ofMillis(MonotonicClock.nowMillis() - in.at()),
-                () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
-            return this;
-        }
-        return handle(new ReplicaInput.Datagram(in.from(), in.datagram()));
-    }
-
-    /** Replaces the socket for gossip between clusters, which is used for nothing but gossip. */
-    private void bindControlAddress(@Nullable IpAddress address) throws IOException {
-        if (controlSocket != null) {
-            controlSocket.close();
-            controlSocket = null;
-        }
-        if (address == null) {
-            return;
-        }
-        var actor = getContext().getSelf();
-        // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
-        var rates = new KeyedLimiter<Cidr>(FloodLimits.CLUSTER_GOSSIP_BYTES);
-        var queue =
-                new FairQueue<Cidr, RemoteClusterDatagramReceived>(
-                        each -> actor.tell(new RemoteClusterDatagramsQueued(each)));
-        controlSocket =
-                GossipSocket.open(
-                        address,
-                        settings.controlPort(),
-                        "cluster-gossip",
-                        (from, datagram) -> {
-                            var cluster = controlCidrOf(from);
-                            if (!ClusterSetAdmission.CONTROL_RANGE.contains(from)
-                                    || !rates.tryTake(
-                                            cluster,
-                                            SignedDatagram.cost(datagram.size()),
-                                            clock.instant())) {
-                                remoteDatagrams.shed();
-                            } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
-                                queue.add(
-                                        cluster, new RemoteClusterDatagramReceived(from, datagram));
-                            }
-                        },
-                        statusRegistry.problems());
-    }
-
-    private static Cidr controlCidrOf(IpAddress address) {
-        return Cidr.of(address, ClusterSetAdmission.CONTROL_LENGTH);
-    }
-
-    private Behavior<Command> onRemoteDatagram(RemoteClusterDatagramReceived in)
-            throws IOException {
-        remoteDatagrams.release(controlCidrOf(in.from()), in.datagram().size());
-        traffic.received(in.datagram());
-        return handle(new ReplicaInput.RemoteClusterDatagram(in.from(), in.datagram()));
-    }
-
-    private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
-        announcements.release(LAN, received.announcement().size());
-        return handle(new ReplicaInput.AnnouncementReceived(received.announcement()));
-    }
-
-    private Behavior<Command> onTick() throws IOException {
-        statusRegistry.heartbeats().beat("fabric");
-        long start = MonotonicClock.nowMillis();
-        if (start < busyTickDueAt && datagrams.backlog().isLong()) {
-            return this;
-        }
-        int overrun =
-                datagrams.takeOverrun()
-                        + announcements.takeOverrun()
-                        + remoteDatagrams.takeOverrun();
-        if (overrun > 0) {
-            handle(new ReplicaInput.QueueOverflowed(overrun));
-        }
-        if (statusRegistry.gossipRequested().getAndSet(false)) {
-            replica.pollSoon();
-        }
-        for (int due = gossipTicker.isSlow() ? 2 : 1; due > 0; due--) {
-            handle(new ReplicaInput.Tick());
-            if (++ticks % STATUS_EVERY == 0) {
-                publishStatus();
+  /**
+   * Creates the actor's behavior, which starts from the records on disk and the records in the
+   * enrollment directory.
+   *
+   * @param changes a counter that increases whenever the host's interfaces, addresses or routes may
+   *     have changed
+   * @param core receives each new view, and the host's network after each scan
+   * @param onRejected receives the sender and the reason for each rejected message; must not block
+   */
+  public static Behavior<Command> create(
+      NodeSettings settings,
+      NodeIdentity identity,
+      StatusRegistry statusRegistry,
+      LongSupplier changes,
+      Consumer<NodeInput> core,
+      BiConsumer<String, String> onRejected) {
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          var file =
+              FileRecordStore.open(
+                  settings.dataDir().resolve("records"), new SecureRandom(), new RecordVerifier());
+          FileRecordStore policySnapshot = null;
+          try {
+            policySnapshot =
+                FileRecordStore.open(
+                    settings.dataDir().resolve("policy-snapshot"),
+                    new SecureRandom(),
+                    new RecordVerifier());
+            return new ReplicationActor(
+                context,
+                timers,
+                file,
+                policySnapshot,
+                settings,
+                identity,
+                statusRegistry,
+                changes,
+                core,
+                onRejected);
+          } catch (IOException | RuntimeException failed) {
+            file.close(); // otherwise the next start would find the file locked
+            if (policySnapshot != null) {
+              policySnapshot.close();
             }
-        }
-        long end = MonotonicClock.nowMillis();
-        busyTickDueAt = end + BUSY_TICK_PAUSE_FACTOR * (end - start);
-        // Gossip between clusters has its own schedule.
-        gossipTicker.endTick(replica.isIdle() && controlSocket == null);
-        return this;
-    }
+            throw failed;
+          }
+        }));
+  }
 
-    private Behavior<Command> onUnderlay() throws IOException {
-        if (scans.isDue(MonotonicClock.nowMillis())) {
-            scanUnderlay();
-        }
-        scanTicker.endTick(scans.isUpToDate());
-        return this;
+  /**
+   * Loads the stored records from disk. Their bodies are evicted from memory after the first input
+   * has been processed, and are then read from disk on demand.
+   */
+  private static IndexedRecordSet loadRecords(FileRecordStore file) {
+    var loaded = file.load();
+    if (loaded.report().damaged()) {
+      LOG.warn(
+          "corrupt records were found on disk and may be missing until"
+              + " gossip fetches them again; backup copies: {}",
+          loaded.report().backups());
     }
+    var records = new IndexedRecordSet(file);
+    loaded.records().forEach(records::merge);
+    return records;
+  }
 
-    private void scanUnderlay() throws IOException {
-        lan.refresh();
-        List<IpAddress> addresses;
-        try {
-            addresses = underlay.addresses();
-            core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
-        } catch (IOException unreadable) {
-            scans.failed();
-            LOG.debug("failed to read the underlay addresses; will retry", unreadable);
-            return;
-        }
-        handle(new ReplicaInput.UnderlayChanged(addresses));
-    }
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(DatagramsQueued.class, queued -> onDatagram(queued.queue().take()))
+        .onMessage(AnnouncementReceived.class, this::onAnnouncement)
+        .onMessage(GossipTick.class, _ -> onTick())
+        .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
+        .onMessage(
+            PublishAuthorityRecords.class,
+            publish -> handle(new ReplicaInput.RecordsPublished(publish.records())))
+        .onMessage(
+            PublishLocalRecord.class,
+            own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
+        .onMessage(
+            RemoteClusterDatagramsQueued.class, queued -> onRemoteDatagram(queued.queue().take()))
+        .onMessage(
+            PublishExports.class,
+            exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
+        .onMessage(
+            UpdateRemoteConnectors.class,
+            remote -> handle(new ReplicaInput.RemoteConnectorsChanged(remote.reachable())))
+        .onMessage(GetRecordsBySigner.class, this::onGetRecords)
+        .onMessage(
+            UpdateReachablePeers.class,
+            reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
+        .onMessage(
+            EndpointsObserved.class,
+            seen -> handle(new ReplicaInput.EndpointsObserved(seen.peers())))
+        .onMessage(
+            FellBackToRelay.class, left -> handle(new ReplicaInput.FellBackToRelay(left.peer())))
+        .onMessage(AddressAssigned.class, this::onAddressAssigned)
+        .onMessage(ScanUnderlay.class, _ -> onUnderlay())
+        .onSignal(PreRestart.class, _ -> release())
+        .onSignal(PostStop.class, _ -> release())
+        .build();
+  }
 
-    private Behavior<Command> handle(ReplicaInput input) throws IOException {
-        try {
-            perform(replica.on(input, clock.instant(), random));
-            // Evict record bodies from memory only after an input, not at startup, because the
-            // first input reads all service records.
-            replica.evictBodies();
-            file.compactIfNeeded();
-            policySnapshot.compactIfNeeded();
-            if (!replica.isIdle() || input instanceof ReplicaInput.LocalRecordChanged) {
-                gossipTicker.wake();
-            }
-        } catch (IOException full) {
-            statusRegistry
-                    .problems()
-                    .set(
-                            "records",
-                            Problem.error(
-                                    "failed to write records to disk: " + full.getMessage(),
-                                    "free up disk space"));
-            throw full;
-        }
-        return this;
-    }
+  private Behavior<Command> onGetRecords(GetRecordsBySigner request) {
+    request.answer().complete(replica.records().recordsOf(request.writer()));
+    return this;
+  }
 
-    private void perform(List<ReplicaEffect> effects) throws IOException {
-        for (var effect : effects) {
-            switch (effect) {
-                case ReplicaEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
-                case ReplicaEffect.Store(var records) -> {
-                    file.append(records);
-                    debouncer.stored(records.size(), MonotonicClock.nowMillis());
-                    statusRegistry.problems().clear("records");
+  private Behavior<Command> onAddressAssigned(AddressAssigned assigned) {
+    if (socket == null) {
+      var actor = getContext().getSelf();
+      // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
+      var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
+      // All senders share one key, so that datagrams stay in the order of their arrival.
+      var queue =
+          new FairQueue<String, DatagramReceived>(each -> actor.tell(new DatagramsQueued(each)));
+      socket =
+          GossipSocket.open(
+              assigned.address(),
+              settings.controlPort(),
+              "gossip",
+              (from, datagram) -> {
+                var now = clock.instant();
+                int cost = SignedDatagram.cost(datagram.size());
+                if (!statusRegistry.floodDetector().admitGossip(from, now)
+                    || !rates.tryTake(from, cost, now)) {
+                  datagrams.shed();
+                } else if (datagrams.tryAcquire(from, datagram.size())) {
+                  queue.add("", new DatagramReceived(from, datagram, MonotonicClock.nowMillis()));
                 }
-                case ReplicaEffect.Delete(var records) -> file.drop(records);
-                case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
-                case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
-                        send(controlSocket, to, datagram);
-                case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
-                case ReplicaEffect.AnnounceOnLan(var announcement) -> lan.announce(announcement);
-                case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
-                case ReplicaEffect.SavePolicySnapshot(var added, var removed) -> {
-                    policySnapshot.append(added);
-                    policySnapshot.delete(removed);
-                }
-                case ReplicaEffect.PoliciesUpdated(var policies) ->
-                        core.accept(new NodeInput.PoliciesUpdated(policies));
-                case ReplicaEffect.ServicesUpdated(var services) ->
-                        core.accept(new NodeInput.ServicesUpdated(services));
-                case ReplicaEffect.ExportsUpdated(var exports) ->
-                        core.accept(new NodeInput.ExportsUpdated(exports));
-                case ReplicaEffect.PeerFellBackToRelay(var peer) ->
-                        core.accept(new NodeInput.PeerFellBackToRelay(peer));
-                case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
-                    LOG.atDebug()
-                            .addKeyValue("from", from)
-                            .log("rejected gossip message, {}: {}", cause, detail);
-                    onRejected.accept(from, cause + ": " + detail);
-                }
-                case ReplicaEffect.DuplicateIdentity(var seen) ->
-                        LOG.error(
-                                "duplicate identity: another node signs records"
-                                        + " with this node's key (last version {}); stop that"
-                                        + " node, or enroll one of the two nodes again",
-                                seen);
-            }
-        }
+              },
+              statusRegistry.problems());
     }
+    return this;
+  }
 
-    private void onViewChanged(View view) {
-        cloudContacts = null;
-        var delay = debouncer.delay(view.grants().size(), MonotonicClock.nowMillis());
-        if (delay.isZero()) {
-            publishView(view);
-        } else if (!timers.isTimerActive(DebounceElapsed.class)) {
-            timers.startSingleTimer(DebounceElapsed.class, new DebounceElapsed(), delay);
-        }
+  private Behavior<Command> onDatagram(DatagramReceived in) throws IOException {
+    datagrams.release(in.from(), in.datagram().size());
+    traffic.received(in.datagram());
+    if (datagrams.isTooLate(
+        Duration.ofMillis(MonotonicClock.nowMillis() - in.at()),
+        () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
+      return this;
     }
+    return handle(new ReplicaInput.Datagram(in.from(), in.datagram()));
+  }
 
-    private Behavior<Command> publishView(View view) {
-        timers.cancel(DebounceElapsed.class);
-        debouncer.published(MonotonicClock.nowMillis());
-        core.accept(new NodeInput.ViewUpdated(view));
-        lan.updateView(view);
+  /** Replaces the socket for gossip between clusters, which is used for nothing but gossip. */
+  private void bindControlAddress(@Nullable IpAddress address) throws IOException {
+    if (controlSocket != null) {
+      controlSocket.close();
+      controlSocket = null;
+    }
+    if (address == null) {
+      return;
+    }
+    var actor = getContext().getSelf();
+    // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
+    var rates = new KeyedLimiter<Cidr>(FloodLimits.CLUSTER_GOSSIP_BYTES);
+    var queue =
+        new FairQueue<Cidr, RemoteClusterDatagramReceived>(
+            each -> actor.tell(new RemoteClusterDatagramsQueued(each)));
+    controlSocket =
+        GossipSocket.open(
+            address,
+            settings.controlPort(),
+            "cluster-gossip",
+            (from, datagram) -> {
+              var cluster = controlCidrOf(from);
+              if (!ClusterSetAdmission.CONTROL_RANGE.contains(from)
+                  || !rates.tryTake(
+                      cluster, SignedDatagram.cost(datagram.size()), clock.instant())) {
+                remoteDatagrams.shed();
+              } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
+                queue.add(cluster, new RemoteClusterDatagramReceived(from, datagram));
+              }
+            },
+            statusRegistry.problems());
+  }
+
+  private static Cidr controlCidrOf(IpAddress address) {
+    return Cidr.of(address, ClusterSetAdmission.CONTROL_LENGTH);
+  }
+
+  private Behavior<Command> onRemoteDatagram(RemoteClusterDatagramReceived in) throws IOException {
+    remoteDatagrams.release(controlCidrOf(in.from()), in.datagram().size());
+    traffic.received(in.datagram());
+    return handle(new ReplicaInput.RemoteClusterDatagram(in.from(), in.datagram()));
+  }
+
+  private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
+    announcements.release(LAN, received.announcement().size());
+    return handle(new ReplicaInput.AnnouncementReceived(received.announcement()));
+  }
+
+  private Behavior<Command> onTick() throws IOException {
+    statusRegistry.heartbeats().beat("fabric");
+    long start = MonotonicClock.nowMillis();
+    if (start < busyTickDueAt && datagrams.backlog().isLong()) {
+      return this;
+    }
+    int overrun =
+        datagrams.takeOverrun() + announcements.takeOverrun() + remoteDatagrams.takeOverrun();
+    if (overrun > 0) {
+      handle(new ReplicaInput.QueueOverflowed(overrun));
+    }
+    if (statusRegistry.gossipRequested().getAndSet(false)) {
+      replica.pollSoon();
+    }
+    for (int due = gossipTicker.isSlow() ? 2 : 1; due > 0; due--) {
+      handle(new ReplicaInput.Tick());
+      if (++ticks % STATUS_EVERY == 0) {
         publishStatus();
-        return this;
+      }
     }
+    long end = MonotonicClock.nowMillis();
+    busyTickDueAt = end + BUSY_TICK_PAUSE_FACTOR * (end - start);
+    // Gossip between clusters has its own schedule.
+    gossipTicker.endTick(replica.isIdle() && controlSocket == null);
+    return this;
+  }
 
-    private void send(@Nullable GossipSocket through, IpAddress to, Bytes datagram) {
-        if (through != null) {
-            through.send(to, datagram);
-            traffic.sent(datagram);
+  private Behavior<Command> onUnderlay() throws IOException {
+    if (scans.isDue(MonotonicClock.nowMillis())) {
+      scanUnderlay();
+    }
+    scanTicker.endTick(scans.isUpToDate());
+    return this;
+  }
+
+  private void scanUnderlay() throws IOException {
+    lan.refresh();
+    List<IpAddress> addresses;
+    try {
+      addresses = underlay.addresses();
+      core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
+    } catch (IOException unreadable) {
+      scans.failed();
+      LOG.debug("failed to read the underlay addresses; will retry", unreadable);
+      return;
+    }
+    handle(new ReplicaInput.UnderlayChanged(addresses));
+  }
+
+  private Behavior<Command> handle(ReplicaInput input) throws IOException {
+    try {
+      perform(replica.on(input, clock.instant(), random));
+      // Evict record bodies from memory only after an input, not at startup, because the
+      // first input reads all service records.
+      replica.evictBodies();
+      file.compactIfNeeded();
+      policySnapshot.compactIfNeeded();
+      if (!replica.isIdle() || input instanceof ReplicaInput.LocalRecordChanged) {
+        gossipTicker.wake();
+      }
+    } catch (IOException full) {
+      statusRegistry
+          .problems()
+          .set(
+              "records",
+              Problem.error(
+                  "failed to write records to disk: " + full.getMessage(), "free up disk space"));
+      throw full;
+    }
+    return this;
+  }
+
+  private void perform(List<ReplicaEffect> effects) throws IOException {
+    for (var effect : effects) {
+      switch (effect) {
+        case ReplicaEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
+        case ReplicaEffect.Store(var records) -> {
+          file.append(records);
+          debouncer.stored(records.size(), MonotonicClock.nowMillis());
+          statusRegistry.problems().clear("records");
         }
-    }
-
-    private Behavior<Command> release() throws IOException {
-        if (socket != null) {
-            socket.close();
+        case ReplicaEffect.Delete(var records) -> file.drop(records);
+        case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
+        case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
+            send(controlSocket, to, datagram);
+        case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
+        case ReplicaEffect.AnnounceOnLan(var announcement) -> lan.announce(announcement);
+        case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
+        case ReplicaEffect.SavePolicySnapshot(var added, var removed) -> {
+          policySnapshot.append(added);
+          policySnapshot.delete(removed);
         }
-        bindControlAddress(null);
-        lan.close();
-        file.close();
-        policySnapshot.close();
-        return this;
-    }
-
-    private boolean isCloudReachable(Instant now) {
-        if (cloudContacts == null) {
-            cloudContacts = cloudContacts();
+        case ReplicaEffect.PoliciesUpdated(var policies) ->
+            core.accept(new NodeInput.PoliciesUpdated(policies));
+        case ReplicaEffect.ServicesUpdated(var services) ->
+            core.accept(new NodeInput.ServicesUpdated(services));
+        case ReplicaEffect.ExportsUpdated(var exports) ->
+            core.accept(new NodeInput.ExportsUpdated(exports));
+        case ReplicaEffect.PeerFellBackToRelay(var peer) ->
+            core.accept(new NodeInput.PeerFellBackToRelay(peer));
+        case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
+          LOG.atDebug()
+              .addKeyValue("from", from)
+              .log("rejected gossip message, {}: {}", cause, detail);
+          onRejected.accept(from, cause + ": " + detail);
         }
-        return cloudContacts.stream()
-                .anyMatch(each -> replica.wasSeenWithin(REACHABLE_WINDOW, each, now));
+        case ReplicaEffect.DuplicateIdentity(var seen) ->
+            LOG.error(
+                "duplicate identity: another node signs records"
+                    + " with this node's key (last version {}); stop that"
+                    + " node, or enroll one of the two nodes again",
+                seen);
+      }
     }
+  }
 
-    /**
-     * Returns the nodes whose gossip shows that the cloud is reachable: those that run the
-     * authority. If no connector runs it, only connectors exchange gossip with those nodes, so the
-     * other nodes rely on the connectors.
-     */
-    private List<Subject> cloudContacts() {
-        var grants = replica.view().cloudGrants();
-        var own = grants.get(self);
-        boolean relayed =
-                (own == null || !own.payload().isConnectorOrAuthority())
-                        && ConnectorRanker.forReaching(self, replica.view()).stream()
-                                .map(grants::get)
-                                .noneMatch(
-                                        grant -> grant != null && grant.payload().hasAuthority());
-        return grants.entrySet().stream()
-                .filter(grant ->
-                        relayed
-                                ? grant.getValue().payload().isConnectorOrAuthority()
-                                : grant.getValue().payload().hasAuthority())
-                .map(grant -> grant.getKey())
-                .toList();
+  private void onViewChanged(View view) {
+    cloudContacts = null;
+    var delay = debouncer.delay(view.grants().size(), MonotonicClock.nowMillis());
+    if (delay.isZero()) {
+      publishView(view);
+    } else if (!timers.isTimerActive(DebounceElapsed.class)) {
+      timers.startSingleTimer(DebounceElapsed.class, new DebounceElapsed(), delay);
     }
+  }
 
-    private void publishStatus() {
-        var records = replica.records();
-        var grant = replica.view().nodeGrant(self);
-        boolean endpoint = replica.view().endpoint(self) != null;
-        // The only node of a fabric has no neighbour that could confirm its records.
-        boolean alone =
-                grant != null
-                        && grant.roles().contains(Role.CLOUD)
-                        && replica.view().grants().size() == 1;
-        statusRegistry.publish(
-                new StatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
-        statusRegistry.publish(
-                new StatusRegistry.ReplicationStatus(
-                        grant,
-                        records.digests(),
-                        endpoint && (alone || replica.isInSync()),
-                        isCloudReachable(clock.instant()),
-                        replica.rejections(),
-                        traffic.snapshot(records)));
+  private Behavior<Command> publishView(View view) {
+    timers.cancel(DebounceElapsed.class);
+    debouncer.published(MonotonicClock.nowMillis());
+    core.accept(new NodeInput.ViewUpdated(view));
+    lan.updateView(view);
+    publishStatus();
+    return this;
+  }
+
+  private void send(@Nullable GossipSocket through, IpAddress to, Bytes datagram) {
+    if (through != null) {
+      through.send(to, datagram);
+      traffic.sent(datagram);
     }
+  }
+
+  private Behavior<Command> release() throws IOException {
+    if (socket != null) {
+      socket.close();
+    }
+    bindControlAddress(null);
+    lan.close();
+    file.close();
+    policySnapshot.close();
+    return this;
+  }
+
+  private boolean isCloudReachable(Instant now) {
+    if (cloudContacts == null) {
+      cloudContacts = cloudContacts();
+    }
+    return cloudContacts.stream()
+        .anyMatch(each -> replica.wasSeenWithin(REACHABLE_WINDOW, each, now));
+  }
+
+  /**
+   * Returns the nodes whose gossip shows that the cloud is reachable: those that run the authority.
+   * If no connector runs it, only connectors exchange gossip with those nodes, so the other nodes
+   * rely on the connectors.
+   */
+  private List<Subject> cloudContacts() {
+    var grants = replica.view().cloudGrants();
+    var own = grants.get(self);
+    boolean relayed =
+        (own == null || !own.payload().isConnectorOrAuthority())
+            && ConnectorRanker.forReaching(self, replica.view()).stream()
+                .map(grants::get)
+                .noneMatch(grant -> grant != null && grant.payload().hasAuthority());
+    return grants.entrySet().stream()
+        .filter(grant ->
+            relayed
+                ? grant.getValue().payload().isConnectorOrAuthority()
+                : grant.getValue().payload().hasAuthority())
+        .map(grant -> grant.getKey())
+        .toList();
+  }
+
+  private void publishStatus() {
+    var records = replica.records();
+    var grant = replica.view().nodeGrant(self);
+    boolean endpoint = replica.view().endpoint(self) != null;
+    // The only node of a fabric has no neighbour that could confirm its records.
+    boolean alone =
+        grant != null && grant.roles().contains(Role.CLOUD) && replica.view().grants().size() == 1;
+    statusRegistry.publish(new StatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
+    statusRegistry.publish(
+        new StatusRegistry.ReplicationStatus(
+            grant,
+            records.digests(),
+            endpoint && (alone || replica.isInSync()),
+            isCloudReachable(clock.instant()),
+            replica.rejections(),
+            traffic.snapshot(records)));
+  }
 }

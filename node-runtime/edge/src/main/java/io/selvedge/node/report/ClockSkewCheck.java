@@ -15,51 +15,50 @@ import org.jspecify.annotations.Nullable;
  * the node's disk. Not thread-safe.
  */
 final class ClockSkewCheck {
-    /** The maximum tolerated clock skew. A drift of a few minutes is harmless. */
-    static final Duration MAX_SKEW = Duration.ofMinutes(5);
+  /** The maximum tolerated clock skew. A drift of a few minutes is harmless. */
+  static final Duration MAX_SKEW = Duration.ofMinutes(5);
 
-    /** The offset from the monotonic clock to the fabric's time, in milliseconds. */
-    private long offsetMillis;
+  /** The offset from the monotonic clock to the fabric's time, in milliseconds. */
+  private long offsetMillis;
 
-    private boolean hasCloudTime;
-    private Duration reportedSkew = Duration.ZERO;
-    private @Nullable Problem fault;
+  private boolean hasCloudTime;
+  private Duration reportedSkew = Duration.ZERO;
+  private @Nullable Problem fault;
 
-    /**
-     * Creates a check that starts from the last known timestamp.
-     *
-     * @param last a timestamp that is known to be in the past
-     * @param millis the current time of the monotonic clock in milliseconds, as in the other
-     *     methods
-     */
-    ClockSkewCheck(HybridTimestamp last, long millis) {
-        this.offsetMillis = last.millis() - millis;
+  /**
+   * Creates a check that starts from the last known timestamp.
+   *
+   * @param last a timestamp that is known to be in the past
+   * @param millis the current time of the monotonic clock in milliseconds, as in the other methods
+   */
+  ClockSkewCheck(HybridTimestamp last, long millis) {
+    this.offsetMillis = last.millis() - millis;
+  }
+
+  void onCloudTime(HybridTimestamp now, long millis) {
+    offsetMillis = now.millis() - millis;
+    hasCloudTime = true;
+  }
+
+  /**
+   * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays the
+   * same until the clock is changed again.
+   */
+  @Nullable Problem fault(Instant clock, long millis) {
+    var time = Instant.ofEpochMilli(offsetMillis + millis);
+    var skew = Duration.between(time, clock);
+    if (skew.abs().compareTo(MAX_SKEW) <= 0 || (!hasCloudTime && skew.isPositive())) {
+      fault = null;
+    } else if (fault == null || skew.minus(reportedSkew).abs().compareTo(MAX_SKEW) > 0) {
+      reportedSkew = skew;
+      fault =
+          Problem.error(
+              "this host's clock showed %s when the fabric's time was about %s"
+                  .formatted(
+                      clock.truncatedTo(ChronoUnit.SECONDS), time.truncatedTo(ChronoUnit.SECONDS)),
+              "set the clock if it is wrong; tunnels do not depend on it, but the timestamps of"
+                  + " reported events do");
     }
-
-    void onCloudTime(HybridTimestamp now, long millis) {
-        offsetMillis = now.millis() - millis;
-        hasCloudTime = true;
-    }
-
-    /**
-     * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays
-     * the same until the clock is changed again.
-     */
-    @Nullable Problem fault(Instant clock, long millis) {
-        var time = Instant.ofEpochMilli(offsetMillis + millis);
-        var skew = Duration.between(time, clock);
-        if (skew.abs().compareTo(MAX_SKEW) <= 0 || (!hasCloudTime && skew.isPositive())) {
-            fault = null;
-        } else if (fault == null || skew.minus(reportedSkew).abs().compareTo(MAX_SKEW) > 0) {
-            reportedSkew = skew;
-            fault =
-                    Problem.error(
-                            "this host's clock showed %s when the fabric's time was about %s"
-                                    .formatted(
-                                            clock.truncatedTo(ChronoUnit.SECONDS),
-                                            time.truncatedTo(ChronoUnit.SECONDS)),
-                            "set the clock if it is wrong; tunnels do not depend on it, but the timestamps of reported events do");
-        }
-        return fault;
-    }
+    return fault;
+  }
 }

@@ -12,21 +12,20 @@ import java.util.function.BiConsumer;
  * delayed without notice to the sender. Implementations must be thread-safe.
  */
 public interface DatagramTransport extends AutoCloseable {
-    void send(IpAddress to, Bytes datagram);
+  void send(IpAddress to, Bytes datagram);
 
-    @Override
-    void close() throws IOException;
+  @Override
+  void close() throws IOException;
 
-    /** A factory for transports. */
-    @FunctionalInterface
-    interface Factory {
-        /**
-         * Opens a transport that listens on a fabric address of this host.
-         *
-         * @param received receives the sender and the content of each datagram; may be called on
-         *     any thread and must not block
-         */
-        DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received)
-                throws IOException;
-    }
+  /** A factory for transports. */
+  @FunctionalInterface
+  interface Factory {
+    /**
+     * Opens a transport that listens on a fabric address of this host.
+     *
+     * @param received receives the sender and the content of each datagram; may be called on any
+     *     thread and must not block
+     */
+    DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received) throws IOException;
+  }
 }

@@ -16,27 +16,26 @@ import java.util.Set;
  * Thread-safe.
  */
 public final class FaultReportLimiter {
-    private static final TokenBucketRate RATE = new TokenBucketRate(1, 300, 10);
+  private static final TokenBucketRate RATE = new TokenBucketRate(1, 300, 10);
 
-    private final Map<String, TokenBucket> buckets = new HashMap<>();
-    private final Set<String> reported = new HashSet<>();
+  private final Map<String, TokenBucket> buckets = new HashMap<>();
+  private final Set<String> reported = new HashSet<>();
 
-    /**
-     * Returns whether to report that a component's fault was raised, changed or resolved. The
-     * resolution of a reported fault is always reported.
-     *
-     * @param now the time on a monotonic clock
-     */
-    public synchronized boolean admit(String component, boolean resolved, Instant now) {
-        if (resolved) {
-            return reported.remove(component);
-        }
-        boolean admitted =
-                buckets.computeIfAbsent(component, _ -> new TokenBucket(RATE, now))
-                        .tryTakeWhole(now);
-        if (admitted) {
-            reported.add(component);
-        }
-        return admitted;
+  /**
+   * Returns whether to report that a component's fault was raised, changed or resolved. The
+   * resolution of a reported fault is always reported.
+   *
+   * @param now the time on a monotonic clock
+   */
+  public synchronized boolean admit(String component, boolean resolved, Instant now) {
+    if (resolved) {
+      return reported.remove(component);
     }
+    boolean admitted =
+        buckets.computeIfAbsent(component, _ -> new TokenBucket(RATE, now)).tryTakeWhole(now);
+    if (admitted) {
+      reported.add(component);
+    }
+    return admitted;
+  }
 }

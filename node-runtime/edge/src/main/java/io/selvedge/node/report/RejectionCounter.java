@@ -13,34 +13,32 @@ import java.util.Map;
  * invalid data causes only a few reports. Thread-safe.
  */
 public final class RejectionCounter {
-    /**
-     * The maximum number of distinct pairs of sender and reason. Further pairs share one counter.
-     */
-    private static final int PAIRS_MAX = 32;
+  /** The maximum number of distinct pairs of sender and reason. Further pairs share one counter. */
+  private static final int PAIRS_MAX = 32;
 
-    private static final SenderAndReason OTHERS = new SenderAndReason("others", "various reasons");
+  private static final SenderAndReason OTHERS = new SenderAndReason("others", "various reasons");
 
-    private final Map<SenderAndReason, Integer> counts = new LinkedHashMap<>();
+  private final Map<SenderAndReason, Integer> counts = new LinkedHashMap<>();
 
-    private record SenderAndReason(String from, String reason) {}
+  private record SenderAndReason(String from, String reason) {}
 
-    public synchronized void count(String from, String reason) {
-        var pair = new SenderAndReason(ReportCause.truncate(from), ReportCause.truncate(reason));
-        boolean separate = counts.containsKey(pair) || counts.size() < PAIRS_MAX;
-        counts.merge(separate ? pair : OTHERS, 1, Math::addExact);
-    }
+  public synchronized void count(String from, String reason) {
+    var pair = new SenderAndReason(ReportCause.truncate(from), ReportCause.truncate(reason));
+    boolean separate = counts.containsKey(pair) || counts.size() < PAIRS_MAX;
+    counts.merge(separate ? pair : OTHERS, 1, Math::addExact);
+  }
 
-    /** Returns the reports for the rejections since the last call, and resets the counters. */
-    public synchronized List<Report> take() {
-        var reports =
-                counts.entrySet().stream()
-                        .<Report>map(counted ->
-                                new Report.RecordRejected(
-                                        counted.getKey().from(),
-                                        counted.getValue(),
-                                        ReportCause.of(counted.getKey().reason())))
-                        .toList();
-        counts.clear();
-        return reports;
-    }
+  /** Returns the reports for the rejections since the last call, and resets the counters. */
+  public synchronized List<Report> take() {
+    var reports =
+        counts.entrySet().stream()
+            .<Report>map(counted ->
+                new Report.RecordRejected(
+                    counted.getKey().from(),
+                    counted.getValue(),
+                    ReportCause.of(counted.getKey().reason())))
+            .toList();
+    counts.clear();
+    return reports;
+  }
 }

@@ -32,195 +32,196 @@ import org.slf4j.LoggerFactory;
  * state without harm.
  */
 public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActor.Command> {
-    private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
 
-    /**
-     * The number of bytes that a hello message counts against the sender's rate limit. The value
-     * far exceeds the datagram's size, because a hello starts a new report sequence and so adds a
-     * permanent event to the journal.
-     */
-    private static final int HELLO_BYTES = 32 * 1024;
+  /**
+   * The number of bytes that a hello message counts against the sender's rate limit. The value far
+   * exceeds the datagram's size, because a hello starts a new report sequence and so adds a
+   * permanent event to the journal.
+   */
+  private static final int HELLO_BYTES = 32 * 1024;
 
-    /**
-     * The time for which journal writes must succeed before their recovery is logged. Under load,
-     * successes and failures alternate, and logging each switch would flood the log.
-     */
-    private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
+  /**
+   * The time for which journal writes must succeed before their recovery is logged. Under load,
+   * successes and failures alternate, and logging each switch would flood the log.
+   */
+  private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
 
-    /** The messages that the report gateway actor accepts. */
-    public sealed interface Command {}
+  /** The messages that the report gateway actor accepts. */
+  public sealed interface Command {}
 
-    /** Updates the gateway's view. */
-    record UpdateView(View view) implements Command {}
+  /** Updates the gateway's view. */
+  record UpdateView(View view) implements Command {}
 
-    /**
-     * A report message received from a node.
-     *
-     * @param done must be run exactly once after the message is handled, so that the bounded queue
-     *     can accept another message
-     */
-    record ReportReceived(
-            ReportRouter.Sender from,
-            ReportMessage.FromNode message,
-            DatagramTransport transport,
-            Runnable done)
-            implements Command {}
+  /**
+   * A report message received from a node.
+   *
+   * @param done must be run exactly once after the message is handled, so that the bounded queue
+   *     can accept another message
+   */
+  record ReportReceived(
+      ReportRouter.Sender from,
+      ReportMessage.FromNode message,
+      DatagramTransport transport,
+      Runnable done)
+      implements Command {}
 
-    private record SinkCompleted(
-            ReportReceived received,
-            @Nullable JournalQuota quota,
-            @Nullable ReportAck receipt,
-            @Nullable Throwable failure)
-            implements Command {}
+  private record SinkCompleted(
+      ReportReceived received,
+      @Nullable JournalQuota quota,
+      @Nullable ReportAck receipt,
+      @Nullable Throwable failure)
+      implements Command {}
 
-    private final Signer signer;
-    private final ReportSink sink;
-    private final InstantSource wallClock;
-    private final InstantSource monotonicClock;
-    private final ReportRateLimiter rates = new ReportRateLimiter();
-    private final JournalQuotas quotas = new JournalQuotas();
-    private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
-    private @Nullable View view;
-    private @Nullable Instant lastFailure;
+  private final Signer signer;
+  private final ReportSink sink;
+  private final InstantSource wallClock;
+  private final InstantSource monotonicClock;
+  private final ReportRateLimiter rates = new ReportRateLimiter();
+  private final JournalQuotas quotas = new JournalQuotas();
+  private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
+  private @Nullable View view;
+  private @Nullable Instant lastFailure;
 
-    private ReportGatewayActor(
-            ActorContext<Command> context,
-            Signer signer,
-            ReportSink sink,
-            InstantSource wallClock,
-            InstantSource monotonicClock) {
-        super(context);
-        this.signer = signer;
-        this.sink = sink;
-        this.wallClock = wallClock;
-        this.monotonicClock = monotonicClock;
+  private ReportGatewayActor(
+      ActorContext<Command> context,
+      Signer signer,
+      ReportSink sink,
+      InstantSource wallClock,
+      InstantSource monotonicClock) {
+    super(context);
+    this.signer = signer;
+    this.sink = sink;
+    this.wallClock = wallClock;
+    this.monotonicClock = monotonicClock;
+  }
+
+  public static Behavior<Command> create(
+      Signer signer, ReportSink sink, InstantSource wallClock, InstantSource monotonicClock) {
+    return Behaviors.setup(
+        context -> new ReportGatewayActor(context, signer, sink, wallClock, monotonicClock));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(UpdateView.class, this::onUpdateView)
+        .onMessage(ReportReceived.class, this::onReport)
+        .onMessage(SinkCompleted.class, this::onSinkCompleted)
+        .build();
+  }
+
+  private Behavior<Command> onUpdateView(UpdateView update) {
+    view = update.view();
+    return this;
+  }
+
+  private Behavior<Command> onReport(ReportReceived received) {
+    var from = view == null ? null : view.writerOf(received.from().key());
+    var quota = view == null || from == null ? null : quota(view, from);
+    if (view == null
+        || from == null
+        || (quota != null && quota.isExhausted(monotonicClock.instant()))
+        || !rates.take(view, from, cost(received), monotonicClock.instant())) {
+      LOG.atDebug()
+          .addKeyValue("from", received.from().address())
+          .log("rejected a report: unknown sender or rate limit exceeded");
+      received.done().run();
+      return this;
+    }
+    if (quota != null) {
+      quota.spend(received.message());
     }
 
-    public static Behavior<Command> create(
-            Signer signer, ReportSink sink, InstantSource wallClock, InstantSource monotonicClock) {
-        return Behaviors.setup(context ->
-                new ReportGatewayActor(context, signer, sink, wallClock, monotonicClock));
-    }
+    getContext()
+        .pipeToSelf(
+            sink.submit(from, received.message()),
+            (receipt, failure) -> new SinkCompleted(received, quota, receipt, failure));
+    return this;
+  }
 
-    @Override
-    public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(UpdateView.class, this::onUpdateView)
-                .onMessage(ReportReceived.class, this::onReport)
-                .onMessage(SinkCompleted.class, this::onSinkCompleted)
-                .build();
+  /**
+   * Returns the quota that limits how much a node may write to the authority's journal. Returns
+   * null for the local node, which has no quota.
+   */
+  private @Nullable JournalQuota quota(View currentView, Subject node) {
+    var grant = currentView.nodeGrant(node);
+    if (grant == null || !grant.isConnectorOrAuthority()) {
+      return quotas.of(node);
     }
+    return grant.recordKey().equals(signer.key())
+        ? null
+        : quotas.ofCloudNode(node, currentView.grants().size());
+  }
 
-    private Behavior<Command> onUpdateView(UpdateView update) {
-        view = update.view();
-        return this;
+  private static int cost(ReportReceived received) {
+    return received.message() instanceof ReportMessage.OpenEpoch
+        ? HELLO_BYTES
+        : received.from().bytes();
+  }
+
+  private Behavior<Command> onSinkCompleted(SinkCompleted completed) {
+    var received = completed.received();
+    received.done().run();
+    var receipt = completed.receipt();
+    if (completed.quota() != null) {
+      completed.quota().answered(received.message(), receipt);
+    } else if (receipt != null) {
+      quotas.journaled(received.message());
     }
-
-    private Behavior<Command> onReport(ReportReceived received) {
-        var from = view == null ? null : view.writerOf(received.from().key());
-        var quota = view == null || from == null ? null : quota(view, from);
-        if (view == null
-                || from == null
-                || (quota != null && quota.isExhausted(monotonicClock.instant()))
-                || !rates.take(view, from, cost(received), monotonicClock.instant())) {
-            LOG.atDebug()
-                    .addKeyValue("from", received.from().address())
-                    .log("rejected a report: unknown sender or rate limit exceeded");
-            received.done().run();
-            return this;
-        }
-        if (quota != null) {
-            quota.spend(received.message());
-        }
-
-        getContext()
-                .pipeToSelf(
-                        sink.submit(from, received.message()),
-                        (receipt, failure) -> new SinkCompleted(received, quota, receipt, failure));
-        return this;
+    if (completed.failure() instanceof RejectedExecutionException) {
+      return this;
     }
-
-    /**
-     * Returns the quota that limits how much a node may write to the authority's journal. Returns
-     * null for the local node, which has no quota.
-     */
-    private @Nullable JournalQuota quota(View currentView, Subject node) {
-        var grant = currentView.nodeGrant(node);
-        if (grant == null || !grant.isConnectorOrAuthority()) {
-            return quotas.of(node);
-        }
-        return grant.recordKey().equals(signer.key())
-                ? null
-                : quotas.ofCloudNode(node, currentView.grants().size());
+    if (receipt == null) {
+      if (lastFailure == null) {
+        LOG.atWarn()
+            .addKeyValue("cause", String.valueOf(completed.failure()))
+            .log("failed to write reports to the journal; the nodes will resend them");
+      }
+      lastFailure = monotonicClock.instant();
+      return this;
     }
-
-    private static int cost(ReportReceived received) {
-        return received.message() instanceof ReportMessage.OpenEpoch
-                ? HELLO_BYTES
-                : received.from().bytes();
+    if (lastFailure != null
+        && lastFailure.plus(RECOVERY_DELAY).isBefore(monotonicClock.instant())) {
+      lastFailure = null;
+      LOG.info("reports are being written to the journal again");
     }
+    advanceClock(received.message());
+    var body = ReportMessageCodec.encode(answer(received, receipt));
+    received
+        .transport()
+        .send(
+            received.from().address(),
+            SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body));
+    return this;
+  }
 
-    private Behavior<Command> onSinkCompleted(SinkCompleted completed) {
-        var received = completed.received();
-        received.done().run();
-        var receipt = completed.receipt();
-        if (completed.quota() != null) {
-            completed.quota().answered(received.message(), receipt);
-        } else if (receipt != null) {
-            quotas.journaled(received.message());
-        }
-        if (completed.failure() instanceof RejectedExecutionException) {
-            return this;
-        }
-        if (receipt == null) {
-            if (lastFailure == null) {
-                LOG.atWarn()
-                        .addKeyValue("cause", String.valueOf(completed.failure()))
-                        .log("failed to write reports to the journal; the nodes will resend them");
-            }
-            lastFailure = monotonicClock.instant();
-            return this;
-        }
-        if (lastFailure != null
-                && lastFailure.plus(RECOVERY_DELAY).isBefore(monotonicClock.instant())) {
-            lastFailure = null;
-            LOG.info("reports are being written to the journal again");
-        }
-        advanceClock(received.message());
-        var body = ReportMessageCodec.encode(answer(received, receipt));
-        received.transport()
-                .send(
-                        received.from().address(),
-                        SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body));
-        return this;
+  /**
+   * Advances the hybrid clock past the received reports, so that the response has a later
+   * timestamp.
+   */
+  private void advanceClock(ReportMessage.FromNode message) {
+    if (message instanceof ReportMessage.Batch batch) {
+      clock.observe(batch.reports().getLast().hlc(), wallClock.instant());
     }
+  }
 
-    /**
-     * Advances the hybrid clock past the received reports, so that the response has a later
-     * timestamp.
-     */
-    private void advanceClock(ReportMessage.FromNode message) {
-        if (message instanceof ReportMessage.Batch batch) {
-            clock.observe(batch.reports().getLast().hlc(), wallClock.instant());
-        }
+  private ReportMessage answer(ReportReceived received, ReportAck receipt) {
+    var node = received.from().key();
+    if (clock.isTooFarAhead(wallClock.instant())) {
+      clock = new HybridClock(HybridTimestamp.ZERO);
     }
+    var now = clock.next(wallClock.instant());
+    return switch (receipt) {
+      case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
+          new ReportMessage.EpochOpened(
+              node, nonce(received.message()), epoch, previousUpTo, first, now);
+      case ReportAck.Journaled(long epoch, long upTo) ->
+          new ReportMessage.Ack(node, epoch, upTo, now);
+    };
+  }
 
-    private ReportMessage answer(ReportReceived received, ReportAck receipt) {
-        var node = received.from().key();
-        if (clock.isTooFarAhead(wallClock.instant())) {
-            clock = new HybridClock(HybridTimestamp.ZERO);
-        }
-        var now = clock.next(wallClock.instant());
-        return switch (receipt) {
-            case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
-                    new ReportMessage.EpochOpened(
-                            node, nonce(received.message()), epoch, previousUpTo, first, now);
-            case ReportAck.Journaled(long epoch, long upTo) ->
-                    new ReportMessage.Ack(node, epoch, upTo, now);
-        };
-    }
-
-    private static long nonce(ReportMessage.FromNode message) {
-        return message instanceof ReportMessage.OpenEpoch(long nonce, _) ? nonce : 0;
-    }
+  private static long nonce(ReportMessage.FromNode message) {
+    return message instanceof ReportMessage.OpenEpoch(long nonce, _) ? nonce : 0;
+  }
 }

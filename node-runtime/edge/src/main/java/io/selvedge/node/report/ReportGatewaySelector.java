@@ -19,69 +19,69 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ReportGatewaySelector {
-    /** The number of consecutive timeouts after which the next gateway is tried. */
-    private static final int MAX_TIMEOUTS = 3;
+  /** The number of consecutive timeouts after which the next gateway is tried. */
+  private static final int MAX_TIMEOUTS = 3;
 
-    private final Subject self;
-    private SortedSet<Subject> reachable = new TreeSet<>();
-    private int index;
-    private int timeouts;
+  private final Subject self;
+  private SortedSet<Subject> reachable = new TreeSet<>();
+  private int index;
+  private int timeouts;
 
-    ReportGatewaySelector(Subject self) {
-        this.self = self;
+  ReportGatewaySelector(Subject self) {
+    this.self = self;
+  }
+
+  void reachable(SortedSet<Subject> peers) {
+    reachable = peers;
+  }
+
+  /** Returns the fabric address of the selected gateway, or null if none is reachable. */
+  @Nullable IpAddress choose(View view, int timeouts) {
+    var own = view.nodeGrant(self);
+    if (own != null && acceptsReports(own)) {
+      return own.fabricAddress();
     }
-
-    void reachable(SortedSet<Subject> peers) {
-        reachable = peers;
+    if (timeouts > this.timeouts && timeouts % MAX_TIMEOUTS == 0) {
+      index++;
     }
-
-    /** Returns the fabric address of the selected gateway, or null if none is reachable. */
-    @Nullable IpAddress choose(View view, int timeouts) {
-        var own = view.nodeGrant(self);
-        if (own != null && acceptsReports(own)) {
-            return own.fabricAddress();
-        }
-        if (timeouts > this.timeouts && timeouts % MAX_TIMEOUTS == 0) {
-            index++;
-        }
-        this.timeouts = timeouts;
-        var addresses =
-                reachable.stream()
-                        .map(view::grant)
-                        .filter(grant -> grant != null && acceptsReports(grant.payload()))
-                        .map(grant -> grant.payload().fabricAddress())
-                        .toList();
-        if (addresses.isEmpty()) {
-            addresses = relayedGateways(view);
-        }
-        return addresses.isEmpty() ? null : addresses.get(Math.floorMod(index, addresses.size()));
+    this.timeouts = timeouts;
+    var addresses =
+        reachable.stream()
+            .map(view::grant)
+            .filter(grant -> grant != null && acceptsReports(grant.payload()))
+            .map(grant -> grant.payload().fabricAddress())
+            .toList();
+    if (addresses.isEmpty()) {
+      addresses = relayedGateways(view);
     }
+    return addresses.isEmpty() ? null : addresses.get(Math.floorMod(index, addresses.size()));
+  }
 
-    /** Returns all gateways, provided that a connector is reachable. */
-    private List<IpAddress> relayedGateways(View view) {
-        if (reachable.stream()
-                .map(view::grant)
-                .noneMatch(grant -> grant != null && grant.payload().isConnector())) {
-            return List.of();
-        }
-        return view.cloudGrants().values().stream()
-                .map(View.TrustedPayload::payload)
-                .filter(grant -> acceptsReports(grant))
-                .map(Payload.NodeGrant::fabricAddress)
-                .toList();
+  /** Returns all gateways, provided that a connector is reachable. */
+  private List<IpAddress> relayedGateways(View view) {
+    if (reachable.stream()
+        .map(view::grant)
+        .noneMatch(grant -> grant != null && grant.payload().isConnector())) {
+      return List.of();
     }
+    return view.cloudGrants().values().stream()
+        .map(View.TrustedPayload::payload)
+        .filter(grant -> acceptsReports(grant))
+        .map(Payload.NodeGrant::fabricAddress)
+        .toList();
+  }
 
-    static boolean acceptsReports(Payload.NodeGrant node) {
-        return node.hasAuthority();
-    }
+  static boolean acceptsReports(Payload.NodeGrant node) {
+    return node.hasAuthority();
+  }
 
-    /**
-     * Returns whether the view contains a node that accepts reports and has the given fabric
-     * address and record key.
-     */
-    static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
-        var node = view.nodeAt(address);
-        var grant = view.nodeGrant(node);
-        return grant != null && acceptsReports(grant) && grant.recordKey().equals(key);
-    }
+  /**
+   * Returns whether the view contains a node that accepts reports and has the given fabric address
+   * and record key.
+   */
+  static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
+    var node = view.nodeAt(address);
+    var grant = view.nodeGrant(node);
+    return grant != null && acceptsReports(grant) && grant.recordKey().equals(key);
+  }
 }

@@ -12,64 +12,64 @@ import java.util.List;
  * that do not fit are dropped and counted, and telemetry is dropped first. Thread-safe.
  */
 public final class ReportQueue {
-    private final int capacity;
-    private List<Report> waiting = new ArrayList<>();
-    private long dropped;
-    private long shed;
-    private volatile Runnable listener = () -> {};
+  private final int capacity;
+  private List<Report> waiting = new ArrayList<>();
+  private long dropped;
+  private long shed;
+  private volatile Runnable listener = () -> {};
 
-    /**
-     * The reports that were drained from the queue.
-     *
-     * @param dropped the number of further reports that were dropped because the queue was full
-     */
-    public record DrainedReports(List<Report> reports, long dropped) {
-        public DrainedReports {
-            reports = List.copyOf(reports);
-        }
+  /**
+   * The reports that were drained from the queue.
+   *
+   * @param dropped the number of further reports that were dropped because the queue was full
+   */
+  public record DrainedReports(List<Report> reports, long dropped) {
+    public DrainedReports {
+      reports = List.copyOf(reports);
     }
+  }
 
-    /**
-     * Creates a queue with the given capacity. Telemetry is only accepted while the queue is less
-     * than half full.
-     */
-    public ReportQueue(int capacity) {
-        this.capacity = capacity;
-    }
+  /**
+   * Creates a queue with the given capacity. Telemetry is only accepted while the queue is less
+   * than half full.
+   */
+  public ReportQueue(int capacity) {
+    this.capacity = capacity;
+  }
 
-    /** Sets the listener that runs after each offered report, on the thread that offers it. */
-    void onOffer(Runnable newListener) {
-        listener = newListener;
-    }
+  /** Sets the listener that runs after each offered report, on the thread that offers it. */
+  void onOffer(Runnable newListener) {
+    listener = newListener;
+  }
 
-    public void offer(Report report) {
-        add(report);
-        listener.run();
-    }
+  public void offer(Report report) {
+    add(report);
+    listener.run();
+  }
 
-    private synchronized void add(Report report) {
-        int limit = report.weight() == Report.Priority.DECISION ? capacity : capacity / 2;
-        if (waiting.size() < limit) {
-            waiting.add(report);
-        } else {
-            dropped++;
-            shed++;
-        }
+  private synchronized void add(Report report) {
+    int limit = report.weight() == Report.Priority.DECISION ? capacity : capacity / 2;
+    if (waiting.size() < limit) {
+      waiting.add(report);
+    } else {
+      dropped++;
+      shed++;
     }
+  }
 
-    public void offer(List<Report> reports) {
-        reports.forEach(this::offer);
-    }
+  public void offer(List<Report> reports) {
+    reports.forEach(this::offer);
+  }
 
-    public synchronized QueueStats backlog() {
-        return new QueueStats(waiting.size(), shed);
-    }
+  public synchronized QueueStats backlog() {
+    return new QueueStats(waiting.size(), shed);
+  }
 
-    /** Removes and returns all queued reports. */
-    public synchronized DrainedReports drain() {
-        var drained = new DrainedReports(waiting, dropped);
-        waiting = new ArrayList<>();
-        dropped = 0;
-        return drained;
-    }
+  /** Removes and returns all queued reports. */
+  public synchronized DrainedReports drain() {
+    var drained = new DrainedReports(waiting, dropped);
+    waiting = new ArrayList<>();
+    dropped = 0;
+    return drained;
+  }
 }

@@ -18,18 +18,18 @@ import java.time.Instant;
  * edge nodes. Not thread-safe.
  */
 final class ReportRateLimiter {
-    private final KeyedLimiter<Subject> edgeLimiter =
-            new KeyedLimiter<>(FloodLimits.EDGE_REPORT_BYTES);
-    private final KeyedLimiter<Subject> cloudLimiter =
-            new KeyedLimiter<>(FloodLimits.CLOUD_REPORT_BYTES);
+  private final KeyedLimiter<Subject> edgeLimiter =
+      new KeyedLimiter<>(FloodLimits.EDGE_REPORT_BYTES);
+  private final KeyedLimiter<Subject> cloudLimiter =
+      new KeyedLimiter<>(FloodLimits.CLOUD_REPORT_BYTES);
 
-    /**
-     * Returns whether a node may send the given number of bytes now, and charges them to the node
-     * if so.
-     */
-    boolean take(View view, Subject from, int bytes, Instant now) {
-        var grant = view.nodeGrant(from);
-        var rates = grant == null || grant.isEdge() ? edgeLimiter : cloudLimiter;
-        return rates.tryTake(from, SignedDatagram.cost(bytes), now);
-    }
+  /**
+   * Returns whether a node may send the given number of bytes now, and charges them to the node if
+   * so.
+   */
+  boolean take(View view, Subject from, int bytes, Instant now) {
+    var grant = view.nodeGrant(from);
+    var rates = grant == null || grant.isEdge() ? edgeLimiter : cloudLimiter;
+    return rates.tryTake(from, SignedDatagram.cost(bytes), now);
+  }
 }

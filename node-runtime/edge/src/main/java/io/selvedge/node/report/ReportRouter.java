@@ -33,162 +33,158 @@ import org.slf4j.LoggerFactory;
  * used by the listener thread, and never blocks.
  */
 final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
-    private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
 
-    private final InFlightLimiter toOutbox = new InFlightLimiter();
-    private final InFlightLimiter toGateway = new InFlightLimiter();
-    private final RecordVerifier verifier = new RecordVerifier();
-    private final ReportRateLimiter rates = new ReportRateLimiter();
-    private final KeyedLimiter<Subject> nodeLimiter =
-            new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+  private final InFlightLimiter toOutbox = new InFlightLimiter();
+  private final InFlightLimiter toGateway = new InFlightLimiter();
+  private final RecordVerifier verifier = new RecordVerifier();
+  private final ReportRateLimiter rates = new ReportRateLimiter();
+  private final KeyedLimiter<Subject> nodeLimiter = new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
-    /**
-     * Rate-limits report messages from connectors and cloud nodes. They also report on other nodes,
-     * so their allowance grows with the number of nodes and with each message accepted from those
-     * nodes.
-     */
-    private final KeyedLimiter<Subject> cloudLimiter =
-            new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+  /**
+   * Rate-limits report messages from connectors and cloud nodes. They also report on other nodes,
+   * so their allowance grows with the number of nodes and with each message accepted from those
+   * nodes.
+   */
+  private final KeyedLimiter<Subject> cloudLimiter =
+      new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
-    private final Subject self;
-    private final Supplier<@Nullable View> view;
-    private final Receiver receiver;
-    private final InstantSource monotonicClock;
+  private final Subject self;
+  private final Supplier<@Nullable View> view;
+  private final Receiver receiver;
+  private final InstantSource monotonicClock;
 
-    /**
-     * The authenticated sender of a datagram.
-     *
-     * @param bytes the size of the datagram
-     */
-    record Sender(IpAddress address, RecordPublicKey key, int bytes) {}
+  /**
+   * The authenticated sender of a datagram.
+   *
+   * @param bytes the size of the datagram
+   */
+  record Sender(IpAddress address, RecordPublicKey key, int bytes) {}
 
-    /**
-     * Receives each accepted message. The receiver must run {@code done} exactly once, after it has
-     * handled the message.
-     */
-    interface Receiver {
-        void answer(Sender from, ReportMessage.FromGateway message, Runnable done);
+  /**
+   * Receives each accepted message. The receiver must run {@code done} exactly once, after it has
+   * handled the message.
+   */
+  interface Receiver {
+    void answer(Sender from, ReportMessage.FromGateway message, Runnable done);
 
-        void report(Sender from, ReportMessage.FromNode message, Runnable done);
-    }
+    void report(Sender from, ReportMessage.FromNode message, Runnable done);
+  }
 
-    /**
-     * Creates a router for the given local node.
-     *
-     * @param view returns the current view, or null if there is none yet
-     */
-    ReportRouter(
-            Subject self,
-            Supplier<@Nullable View> view,
-            Receiver receiver,
-            InstantSource monotonicClock) {
-        this.self = self;
-        this.view = view;
-        this.receiver = receiver;
-        this.monotonicClock = monotonicClock;
-    }
+  /**
+   * Creates a router for the given local node.
+   *
+   * @param view returns the current view, or null if there is none yet
+   */
+  ReportRouter(
+      Subject self,
+      Supplier<@Nullable View> view,
+      Receiver receiver,
+      InstantSource monotonicClock) {
+    this.self = self;
+    this.view = view;
+    this.receiver = receiver;
+    this.monotonicClock = monotonicClock;
+  }
 
-    /** Returns the backlog of node reports that wait for the gateway. */
-    QueueStats reports() {
-        return toGateway.backlog();
-    }
+  /** Returns the backlog of node reports that wait for the gateway. */
+  QueueStats reports() {
+    return toGateway.backlog();
+  }
 
-    /** Returns the backlog of gateway responses that wait for the outbox. */
-    QueueStats answers() {
-        return toOutbox.backlog();
-    }
+  /** Returns the backlog of gateway responses that wait for the outbox. */
+  QueueStats answers() {
+    return toOutbox.backlog();
+  }
 
-    @Override
-    public void accept(IpAddress from, Bytes datagram) {
-        try {
-            var envelope = SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram);
-            var sender = new Sender(from, envelope.sender(), datagram.size());
-            var body = isAdmitted(sender) ? envelope.open(verifier) : null;
-            if (body == null) {
-                LOG.atDebug()
-                        .addKeyValue("from", from)
-                        .log("rejected a report datagram: unknown sender or rate limit exceeded");
-                return;
-            }
-            switch (ReportMessageCodec.decode(body)) {
-                case ReportMessage.FromGateway message -> {
-                    if (toOutbox.tryAcquire()) {
-                        receiver.answer(sender, message, toOutbox::release);
-                    }
-                }
-                case ReportMessage.FromNode message -> {
-                    if (toGateway.tryAcquire()) {
-                        receiver.report(sender, message, toGateway::release);
-                    }
-                }
-            }
-        } catch (MalformedRecordException malformed) {
-            LOG.atDebug()
-                    .addKeyValue("from", from)
-                    .log("rejected a malformed report datagram: {}", malformed.getMessage());
+  @Override
+  public void accept(IpAddress from, Bytes datagram) {
+    try {
+      var envelope = SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram);
+      var sender = new Sender(from, envelope.sender(), datagram.size());
+      var body = isAdmitted(sender) ? envelope.open(verifier) : null;
+      if (body == null) {
+        LOG.atDebug()
+            .addKeyValue("from", from)
+            .log("rejected a report datagram: unknown sender or rate limit exceeded");
+        return;
+      }
+      switch (ReportMessageCodec.decode(body)) {
+        case ReportMessage.FromGateway message -> {
+          if (toOutbox.tryAcquire()) {
+            receiver.answer(sender, message, toOutbox::release);
+          }
         }
+        case ReportMessage.FromNode message -> {
+          if (toGateway.tryAcquire()) {
+            receiver.report(sender, message, toGateway::release);
+          }
+        }
+      }
+    } catch (MalformedRecordException malformed) {
+      LOG.atDebug()
+          .addKeyValue("from", from)
+          .log("rejected a malformed report datagram: {}", malformed.getMessage());
+    }
+  }
+
+  private boolean isAdmitted(Sender sender) {
+    var currentView = view.get();
+    var node = currentView == null ? null : currentView.nodeAt(sender.address());
+    var grant = currentView == null || node == null ? null : currentView.nodeGrant(node);
+    return currentView != null
+        && node != null
+        && grant != null
+        && grant.recordKey().equals(sender.key())
+        && isWithinRate(currentView, node, grant)
+        && rates.take(currentView, node, sender.bytes(), monotonicClock.instant());
+  }
+
+  private boolean isWithinRate(View currentView, Subject node, NodeGrant grant) {
+    var now = monotonicClock.instant();
+    if (grant.isConnectorOrAuthority()) {
+      return isOwnGateway(currentView, node, grant)
+          || cloudLimiter.bucket(node).withReserve(currentView.grants().size()).tryTake(1, now);
+    }
+    boolean allowed = nodeLimiter.tryTake(node, 1, now);
+    if (allowed) {
+      cloudLimiter.creditAll(1);
+    }
+    return allowed;
+  }
+
+  /**
+   * Returns whether a node is a gateway to which this node may send its reports. Messages from such
+   * a gateway are exempt from the message rate limit, because this node needs a response to each
+   * report.
+   */
+  private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
+    var own = currentView.nodeGrant(self);
+    return (own != null && ReportGatewaySelector.acceptsReports(own))
+        ? node.equals(self)
+        : ReportGatewaySelector.acceptsReports(grant);
+  }
+
+  /** Limits the number of messages in flight to one destination. Thread-safe. */
+  private static final class InFlightLimiter {
+    private final Semaphore permits = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
+    private final AtomicLong shed = new AtomicLong();
+
+    boolean tryAcquire() {
+      boolean entered = permits.tryAcquire();
+      if (!entered) {
+        shed.incrementAndGet();
+      }
+      return entered;
     }
 
-    private boolean isAdmitted(Sender sender) {
-        var currentView = view.get();
-        var node = currentView == null ? null : currentView.nodeAt(sender.address());
-        var grant = currentView == null || node == null ? null : currentView.nodeGrant(node);
-        return currentView != null
-                && node != null
-                && grant != null
-                && grant.recordKey().equals(sender.key())
-                && isWithinRate(currentView, node, grant)
-                && rates.take(currentView, node, sender.bytes(), monotonicClock.instant());
+    void release() {
+      permits.release();
     }
 
-    private boolean isWithinRate(View currentView, Subject node, NodeGrant grant) {
-        var now = monotonicClock.instant();
-        if (grant.isConnectorOrAuthority()) {
-            return isOwnGateway(currentView, node, grant)
-                    || cloudLimiter
-                            .bucket(node)
-                            .withReserve(currentView.grants().size())
-                            .tryTake(1, now);
-        }
-        boolean allowed = nodeLimiter.tryTake(node, 1, now);
-        if (allowed) {
-            cloudLimiter.creditAll(1);
-        }
-        return allowed;
+    QueueStats backlog() {
+      return new QueueStats(
+          FloodLimits.MAX_QUEUED_REPORTS - permits.availablePermits(), shed.get());
     }
-
-    /**
-     * Returns whether a node is a gateway to which this node may send its reports. Messages from
-     * such a gateway are exempt from the message rate limit, because this node needs a response to
-     * each report.
-     */
-    private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
-        var own = currentView.nodeGrant(self);
-        return (own != null && ReportGatewaySelector.acceptsReports(own))
-                ? node.equals(self)
-                : ReportGatewaySelector.acceptsReports(grant);
-    }
-
-    /** Limits the number of messages in flight to one destination. Thread-safe. */
-    private static final class InFlightLimiter {
-        private final Semaphore permits = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
-        private final AtomicLong shed = new AtomicLong();
-
-        boolean tryAcquire() {
-            boolean entered = permits.tryAcquire();
-            if (!entered) {
-                shed.incrementAndGet();
-            }
-            return entered;
-        }
-
-        void release() {
-            permits.release();
-        }
-
-        QueueStats backlog() {
-            return new QueueStats(
-                    FloodLimits.MAX_QUEUED_REPORTS - permits.availablePermits(), shed.get());
-        }
-    }
+  }
 }

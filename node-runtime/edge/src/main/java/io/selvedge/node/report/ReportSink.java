@@ -13,11 +13,11 @@ import java.util.concurrent.CompletionStage;
  * Implementations must be thread-safe and must not block.
  */
 public interface ReportSink {
-    /**
-     * Submits a message from a node.
-     *
-     * @return a stage that completes once the state in the receipt is durable; if it fails, the
-     *     message may or may not have been stored, and the node will resend it
-     */
-    CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message);
+  /**
+   * Submits a message from a node.
+   *
+   * @return a stage that completes once the state in the receipt is durable; if it fails, the
+   *     message may or may not have been stored, and the node will resend it
+   */
+  CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message);
 }

@@ -29,60 +29,58 @@ import java.util.List;
  *     connectors' grants and the root's list of trusted authorities
  */
 public record NodeIdentity(
-        Subject subject,
-        NodeGrant grant,
-        RecordPublicKey root,
-        RecordSigner signer,
-        Path ikeKeyFile,
-        List<SignedRecord> records) {
-    public NodeIdentity {
-        records = List.copyOf(records);
-    }
+    Subject subject,
+    NodeGrant grant,
+    RecordPublicKey root,
+    RecordSigner signer,
+    Path ikeKeyFile,
+    List<SignedRecord> records) {
+  public NodeIdentity {
+    records = List.copyOf(records);
+  }
 
-    /**
-     * Loads the identity from an enrollment directory.
-     *
-     * @throws IllegalArgumentException if a file or the node's grant is missing
-     */
-    public static NodeIdentity load(Path enrollment) throws IOException {
-        var root =
-                RecordPublicKey.ofHex(
-                        BoundedFileReader.text(
-                                        requireFile(enrollment, "root.pub"),
-                                        SecretFile.MAX_KEY_BYTES)
-                                .strip());
-        var keys = RecordKeyPair.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
-        var records = RecordBundleFile.read(enrollment.resolve("records"));
-        var decoded = SignedRecordFilters.decoded(records);
-        var view = View.of(decoded, root);
-        var self = view.writerOf(keys.recordKey());
-        var grant = view.nodeGrant(self);
-        if (self == null || grant == null) {
-            throw new IllegalArgumentException(
-                    enrollment
-                            + " contains no grant for this node's record key that is trusted"
-                            + " under root.pub (a grant is the signed record that admits a"
-                            + " node to the fabric); enroll the node again");
-        }
-        return new NodeIdentity(
-                self,
-                grant,
-                root,
-                new RecordSigner(keys.privateKey(), keys.recordKey()),
-                enrollment.resolve("ike.key"),
-                records);
+  /**
+   * Loads the identity from an enrollment directory.
+   *
+   * @throws IllegalArgumentException if a file or the node's grant is missing
+   */
+  public static NodeIdentity load(Path enrollment) throws IOException {
+    var root =
+        RecordPublicKey.ofHex(
+            BoundedFileReader.text(requireFile(enrollment, "root.pub"), SecretFile.MAX_KEY_BYTES)
+                .strip());
+    var keys = RecordKeyPair.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
+    var records = RecordBundleFile.read(enrollment.resolve("records"));
+    var decoded = SignedRecordFilters.decoded(records);
+    var view = View.of(decoded, root);
+    var self = view.writerOf(keys.recordKey());
+    var grant = view.nodeGrant(self);
+    if (self == null || grant == null) {
+      throw new IllegalArgumentException(
+          enrollment
+              + " contains no grant for this node's record key that is trusted"
+              + " under root.pub (a grant is the signed record that admits a"
+              + " node to the fabric); enroll the node again");
     }
+    return new NodeIdentity(
+        self,
+        grant,
+        root,
+        new RecordSigner(keys.privateKey(), keys.recordKey()),
+        enrollment.resolve("ike.key"),
+        records);
+  }
 
-    /** Reads the node's private IKE key. */
-    public PrivateKey ikeKey() throws IOException {
-        return IkeKeys.parsePrivateKey(SecretFile.text(ikeKeyFile));
-    }
+  /** Reads the node's private IKE key. */
+  public PrivateKey ikeKey() throws IOException {
+    return IkeKeys.parsePrivateKey(SecretFile.text(ikeKeyFile));
+  }
 
-    private static Path requireFile(Path enrollment, String name) {
-        var file = enrollment.resolve(name);
-        if (!Files.isRegularFile(file)) {
-            throw new IllegalArgumentException(file + " is missing; enroll the node again");
-        }
-        return file;
+  private static Path requireFile(Path enrollment, String name) {
+    var file = enrollment.resolve(name);
+    if (!Files.isRegularFile(file)) {
+      throw new IllegalArgumentException(file + " is missing; enroll the node again");
     }
+    return file;
+  }
 }

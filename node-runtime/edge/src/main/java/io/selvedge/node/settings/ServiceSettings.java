@@ -19,22 +19,22 @@ import org.jspecify.annotations.Nullable;
  * @param cniPluginSource the directory from which to copy missing standard plugins, or null
  */
 public record ServiceSettings(
-        boolean enabled,
-        List<Path> runtimes,
-        List<Path> kubelets,
-        Path cniResults,
-        @Nullable Path cniBinDir,
-        @Nullable Path cniPluginSource) {
-    static ServiceSettings of(Config config) {
-        Function<String, Path> ofHost = path -> Path.of(config.getString("services.root"), path);
-        var plugins = config.getString("cni.bin-dir");
-        var source = config.getString("cni.plugin-source");
-        return new ServiceSettings(
-                config.getBoolean("services.enabled"),
-                config.getStringList("services.runtimes").stream().map(ofHost).toList(),
-                config.getStringList("services.kubelets").stream().map(ofHost).toList(),
-                ofHost.apply(NodeSettings.required(config, "cni.results-dir")),
-                plugins.isBlank() ? null : Path.of(plugins),
-                source.isBlank() ? null : Path.of(source));
-    }
+    boolean enabled,
+    List<Path> runtimes,
+    List<Path> kubelets,
+    Path cniResults,
+    @Nullable Path cniBinDir,
+    @Nullable Path cniPluginSource) {
+  static ServiceSettings of(Config config) {
+    Function<String, Path> ofHost = path -> Path.of(config.getString("services.root"), path);
+    var plugins = config.getString("cni.bin-dir");
+    var source = config.getString("cni.plugin-source");
+    return new ServiceSettings(
+        config.getBoolean("services.enabled"),
+        config.getStringList("services.runtimes").stream().map(ofHost).toList(),
+        config.getStringList("services.kubelets").stream().map(ofHost).toList(),
+        ofHost.apply(NodeSettings.required(config, "cni.results-dir")),
+        plugins.isBlank() ? null : Path.of(plugins),
+        source.isBlank() ? null : Path.of(source));
+  }
 }

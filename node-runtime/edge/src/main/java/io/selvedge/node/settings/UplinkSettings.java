@@ -18,69 +18,66 @@ import org.jspecify.annotations.Nullable;
  * @param nat64 the NAT64 prefix, or null to discover it automatically
  */
 public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 nat64) {
-    private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "reset-day");
-    private static final int LAST_DAY = 28;
+  private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "reset-day");
+  private static final int LAST_DAY = 28;
 
-    public UplinkSettings {
-        configured = List.copyOf(configured);
+  public UplinkSettings {
+    configured = List.copyOf(configured);
+  }
+
+  /**
+   * The settings of one uplink.
+   *
+   * @param budget the monthly data budget, or null if the uplink is not metered
+   */
+  public record ConfiguredUplink(String device, int cost, @Nullable MeteredUplinkBudget budget) {}
+
+  static UplinkSettings of(Config config) {
+    var configured =
+        config.getConfigList("uplinks").stream()
+            .map(UplinkSettings::configured)
+            .sorted(Comparator.comparingInt(ConfiguredUplink::cost))
+            .toList();
+    require(
+        configured.stream().map(ConfiguredUplink::device).distinct().count() == configured.size(),
+        "lists the same device more than once");
+    var prefix = config.getString("nat64-prefix");
+    try {
+      return new UplinkSettings(
+          configured, prefix.equals("auto") ? null : new Nat64(Cidr.parse(prefix)));
+    } catch (IllegalArgumentException invalid) {
+      throw new IllegalArgumentException(
+          "selvedge.node.nat64-prefix must be auto or a prefix: " + invalid.getMessage(), invalid);
     }
+  }
 
-    /**
-     * The settings of one uplink.
-     *
-     * @param budget the monthly data budget, or null if the uplink is not metered
-     */
-    public record ConfiguredUplink(String device, int cost, @Nullable MeteredUplinkBudget budget) {}
+  private static ConfiguredUplink configured(Config entry) {
+    entry
+        .root()
+        .keySet()
+        .forEach(field ->
+            require(
+                FIELDS.contains(field),
+                ("has the unknown field '%s'; the valid fields are"
+                        + " device, cost, budget and reset-day")
+                    .formatted(field)));
+    var device = entry.getString("device");
+    require(
+        device.matches("[A-Za-z0-9_.-]{1,15}"),
+        "has the invalid device name '%s'".formatted(device));
+    int day = entry.hasPath("reset-day") ? entry.getInt("reset-day") : 1;
+    require(
+        day >= 1 && day <= LAST_DAY,
+        "entry for %s: reset-day must be a day from 1 to %d".formatted(device, LAST_DAY));
+    return new ConfiguredUplink(
+        device,
+        entry.hasPath("cost") ? entry.getInt("cost") : 0,
+        entry.hasPath("budget") ? new MeteredUplinkBudget(entry.getBytes("budget"), day) : null);
+  }
 
-    static UplinkSettings of(Config config) {
-        var configured =
-                config.getConfigList("uplinks").stream()
-                        .map(UplinkSettings::configured)
-                        .sorted(Comparator.comparingInt(ConfiguredUplink::cost))
-                        .toList();
-        require(
-                configured.stream().map(ConfiguredUplink::device).distinct().count()
-                        == configured.size(),
-                "lists the same device more than once");
-        var prefix = config.getString("nat64-prefix");
-        try {
-            return new UplinkSettings(
-                    configured, prefix.equals("auto") ? null : new Nat64(Cidr.parse(prefix)));
-        } catch (IllegalArgumentException invalid) {
-            throw new IllegalArgumentException(
-                    "selvedge.node.nat64-prefix must be auto or a prefix: " + invalid.getMessage(),
-                    invalid);
-        }
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new IllegalArgumentException("selvedge.node.uplinks " + problem);
     }
-
-    private static ConfiguredUplink configured(Config entry) {
-        entry.root()
-                .keySet()
-                .forEach(field ->
-                        require(
-                                FIELDS.contains(field),
-                                ("has the unknown field '%s'; the valid fields are"
-                                                + " device, cost, budget and reset-day")
-                                        .formatted(field)));
-        var device = entry.getString("device");
-        require(
-                device.matches("[A-Za-z0-9_.-]{1,15}"),
-                "has the invalid device name '%s'".formatted(device));
-        int day = entry.hasPath("reset-day") ? entry.getInt("reset-day") : 1;
-        require(
-                day >= 1 && day <= LAST_DAY,
-                "entry for %s: reset-day must be a day from 1 to %d".formatted(device, LAST_DAY));
-        return new ConfiguredUplink(
-                device,
-                entry.hasPath("cost") ? entry.getInt("cost") : 0,
-                entry.hasPath("budget")
-                        ? new MeteredUplinkBudget(entry.getBytes("budget"), day)
-                        : null);
-    }
-
-    private static void require(boolean condition, String problem) {
-        if (!condition) {
-            throw new IllegalArgumentException("selvedge.node.uplinks " + problem);
-        }
-    }
+  }
 }

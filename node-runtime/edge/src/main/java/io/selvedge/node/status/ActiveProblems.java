@@ -18,60 +18,60 @@ import org.slf4j.LoggerFactory;
  * problem when it recovers. Thread-safe.
  */
 public final class ActiveProblems {
-    private static final Logger LOG = LoggerFactory.getLogger(ActiveProblems.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ActiveProblems.class);
 
-    private final ConcurrentSkipListMap<String, Problem> active = new ConcurrentSkipListMap<>();
-    private volatile FaultListener listener = (_, _) -> {};
+  private final ConcurrentSkipListMap<String, Problem> active = new ConcurrentSkipListMap<>();
+  private volatile FaultListener listener = (_, _) -> {};
 
-    /** A listener that is called when a fault is raised, changed or cleared. Must not block. */
-    @FunctionalInterface
-    public interface FaultListener {
-        void changed(Problem fault, boolean cleared);
+  /** A listener that is called when a fault is raised, changed or cleared. Must not block. */
+  @FunctionalInterface
+  public interface FaultListener {
+    void changed(Problem fault, boolean cleared);
+  }
+
+  /** Sets the listener, replacing any previous listener. */
+  public void setListener(FaultListener newListener) {
+    listener = newListener;
+  }
+
+  /**
+   * Stores a problem under a code, or clears the code if the problem is null. Logs only changes.
+   */
+  public void set(String code, @Nullable Problem problem) {
+    var after = problem == null ? null : problem.withCode(code);
+    var before = after == null ? active.remove(code) : active.put(code, after);
+    if (Objects.equals(before, after)) {
+      return;
     }
-
-    /** Sets the listener, replacing any previous listener. */
-    public void setListener(FaultListener newListener) {
-        listener = newListener;
+    (after == null ? LOG.atInfo() : LOG.atWarn())
+        .addKeyValue("part", code)
+        .log("{}", after == null ? "fault cleared" : after);
+    if (after != null && after.isError()) {
+      listener.changed(after, false);
+    } else if (before != null && before.isError()) {
+      listener.changed(before, true);
     }
+  }
 
-    /**
-     * Stores a problem under a code, or clears the code if the problem is null. Logs only changes.
-     */
-    public void set(String code, @Nullable Problem problem) {
-        var after = problem == null ? null : problem.withCode(code);
-        var before = after == null ? active.remove(code) : active.put(code, after);
-        if (Objects.equals(before, after)) {
-            return;
-        }
-        (after == null ? LOG.atInfo() : LOG.atWarn())
-                .addKeyValue("part", code)
-                .log("{}", after == null ? "fault cleared" : after);
-        if (after != null && after.isError()) {
-            listener.changed(after, false);
-        } else if (before != null && before.isError()) {
-            listener.changed(before, true);
-        }
-    }
+  public void clear(String code) {
+    set(code, null);
+  }
 
-    public void clear(String code) {
-        set(code, null);
-    }
+  public @Nullable Problem get(String code) {
+    return active.get(code);
+  }
 
-    public @Nullable Problem get(String code) {
-        return active.get(code);
-    }
+  /** Returns the faults and the warnings, sorted by code. */
+  public List<Problem> all() {
+    return List.copyOf(active.values());
+  }
 
-    /** Returns the faults and the warnings, sorted by code. */
-    public List<Problem> all() {
-        return List.copyOf(active.values());
-    }
-
-    /** Returns the message and fix of each fault, by code. */
-    public SortedMap<String, String> faults() {
-        var faults = new TreeMap<String, String>();
-        active.values().stream()
-                .filter(Problem::isError)
-                .forEach(each -> faults.put(each.code(), each.toString()));
-        return faults;
-    }
+  /** Returns the message and fix of each fault, by code. */
+  public SortedMap<String, String> faults() {
+    var faults = new TreeMap<String, String>();
+    active.values().stream()
+        .filter(Problem::isError)
+        .forEach(each -> faults.put(each.code(), each.toString()));
+    return faults;
+  }
 }

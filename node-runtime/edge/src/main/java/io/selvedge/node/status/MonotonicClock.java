@@ -10,15 +10,15 @@ import java.time.InstantSource;
  * meaningful for measuring elapsed time within one process, and are not dates.
  */
 public enum MonotonicClock implements InstantSource {
-    CLOCK;
+  CLOCK;
 
-    /** Returns the monotonic time in milliseconds. Only differences between values have meaning. */
-    public static long nowMillis() {
-        return System.nanoTime() / 1_000_000;
-    }
+  /** Returns the monotonic time in milliseconds. Only differences between values have meaning. */
+  public static long nowMillis() {
+    return System.nanoTime() / 1_000_000;
+  }
 
-    @Override
-    public Instant instant() {
-        return Instant.EPOCH.plusNanos(System.nanoTime());
-    }
+  @Override
+  public Instant instant() {
+    return Instant.EPOCH.plusNanos(System.nanoTime());
+  }
 }

@@ -14,5 +14,5 @@ import java.util.Set;
  */
 public record OfflineEdges(Map<String, Instant> since, Set<String> expected) {
 
-    public static final OfflineEdges NONE = new OfflineEdges(Map.of(), Set.of());
+  public static final OfflineEdges NONE = new OfflineEdges(Map.of(), Set.of());
 }

@@ -17,70 +17,69 @@ import org.slf4j.LoggerFactory;
  * plan, overlapping networks, or missing IPv6 support.
  */
 public record PlanningFaultReporter(ActiveProblems problems) {
-    private static final Logger LOG = LoggerFactory.getLogger(PlanningFaultReporter.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PlanningFaultReporter.class);
 
-    /**
-     * Raises a fault if no plan can be computed from the records, or clears the fault if the
-     * argument is null. The previous plan stays in effect meanwhile.
-     */
-    public void checkPlan(@Nullable RuntimeException cause) {
-        if (cause == null) {
-            problems.clear("plan");
-        } else {
-            LOG.error(
-                    "failed to compute a plan (this node's desired network configuration) from"
-                            + " the current records",
-                    cause);
-            problems.set(
-                    "plan",
-                    Problem.error(
-                            "cannot compute a plan from the current records, so the previous plan (this"
-                                    + " node's desired network configuration) stays in effect: "
-                                    + cause));
-        }
+  /**
+   * Raises a fault if no plan can be computed from the records, or clears the fault if the argument
+   * is null. The previous plan stays in effect meanwhile.
+   */
+  public void checkPlan(@Nullable RuntimeException cause) {
+    if (cause == null) {
+      problems.clear("plan");
+    } else {
+      LOG.error(
+          "failed to compute a plan (this node's desired network configuration) from"
+              + " the current records",
+          cause);
+      problems.set(
+          "plan",
+          Problem.error(
+              "cannot compute a plan from the current records, so the previous plan (this"
+                  + " node's desired network configuration) stays in effect: "
+                  + cause));
     }
+  }
 
-    /**
-     * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the
-     * fault otherwise.
-     *
-     * @param prefixes maps each overlapping host prefix to the fabric prefix that it overlaps
-     */
-    public void checkUnderlay(SortedMap<Cidr, Cidr> prefixes) {
-        if (prefixes.isEmpty()) {
-            problems.clear("underlay");
-            return;
-        }
-        var overlaps =
-                Texts.join(
-                        ", ",
-                        prefixes.entrySet(),
-                        each -> each.getKey() + " overlaps " + each.getValue());
-        problems.set(
-                "underlay",
-                Problem.error(
-                        "this host's network overlaps the fabric's address range (%s), so fabric nodes or the pods of other clusters in that range are unreachable from here"
-                                .formatted(overlaps),
-                        "renumber one of the networks, or choose a different fabricCIDR when you create the fabric"));
+  /**
+   * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the
+   * fault otherwise.
+   *
+   * @param prefixes maps each overlapping host prefix to the fabric prefix that it overlaps
+   */
+  public void checkUnderlay(SortedMap<Cidr, Cidr> prefixes) {
+    if (prefixes.isEmpty()) {
+      problems.clear("underlay");
+      return;
     }
+    var overlaps =
+        Texts.join(
+            ", ", prefixes.entrySet(), each -> each.getKey() + " overlaps " + each.getValue());
+    problems.set(
+        "underlay",
+        Problem.error(
+            "this host's network overlaps the fabric's address range (%s), so fabric nodes or the pods of other clusters in that range are unreachable from here"
+                .formatted(overlaps),
+            "renumber one of the networks, or choose a different fabricCIDR when you create the"
+                + " fabric"));
+  }
 
-    /**
-     * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6
-     * support, and clears the fault otherwise.
-     */
-    public void checkAddress(View view, Plan plan) {
-        var own = view.nodeGrant(plan.self());
-        if (own != null
-                && view.settings() != null
-                && own.fabricAddress().isV6()
-                && plan.ownAddress() == null) {
-            problems.set(
-                    "address",
-                    Problem.error(
-                            "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses (fabricCIDR)",
-                            "enable it with 'sysctl -w net.ipv6.conf.all.disable_ipv6=0' and restart the node"));
-        } else {
-            problems.clear("address");
-        }
+  /**
+   * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6
+   * support, and clears the fault otherwise.
+   */
+  public void checkAddress(View view, Plan plan) {
+    var own = view.nodeGrant(plan.self());
+    if (own != null
+        && view.settings() != null
+        && own.fabricAddress().isV6()
+        && plan.ownAddress() == null) {
+      problems.set(
+          "address",
+          Problem.error(
+              "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses (fabricCIDR)",
+              "enable it with 'sysctl -w net.ipv6.conf.all.disable_ipv6=0' and restart the node"));
+    } else {
+      problems.clear("address");
     }
+  }
 }

@@ -22,55 +22,53 @@ import org.jspecify.annotations.Nullable;
  * @param errors the number of failed attempts to apply the policies
  */
 public record PolicyEnforcementState(
-        Mode mode,
-        TrustedPolicies policies,
-        List<PodAttachment> attachments,
-        Set<String> closedPorts,
-        Map<String, Map<String, String>> runtimeLabels,
-        int isolatedPods,
-        long errors) {
-    public static final PolicyEnforcementState INITIAL =
-            new PolicyEnforcementState(
-                    Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0);
+    Mode mode,
+    TrustedPolicies policies,
+    List<PodAttachment> attachments,
+    Set<String> closedPorts,
+    Map<String, Map<String, String>> runtimeLabels,
+    int isolatedPods,
+    long errors) {
+  public static final PolicyEnforcementState INITIAL =
+      new PolicyEnforcementState(
+          Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0);
 
-    public PolicyEnforcementState {
-        attachments = List.copyOf(attachments);
-        closedPorts = Set.copyOf(closedPorts);
-        runtimeLabels = Map.copyOf(runtimeLabels);
+  public PolicyEnforcementState {
+    attachments = List.copyOf(attachments);
+    closedPorts = Set.copyOf(closedPorts);
+    runtimeLabels = Map.copyOf(runtimeLabels);
+  }
+
+  /** Whether a node enforces network policies, with the reason. */
+  public enum Mode {
+    ENFORCING("the node enforces network policies"),
+    WAITING("the node is waiting for the network policies or the pod lists from the authority"),
+    CLOSED(
+        "new pods have no connectivity until the node has received the network policies"
+            + " from the authority"),
+    FAILED("the node failed to apply the network policies"),
+    DISABLED("network policies are disabled in the Fabric"),
+    NO_PODS("Selvedge does not attach the pods of this node");
+
+    private final String description;
+
+    Mode(String description) {
+      this.description = description;
     }
 
-    /** Whether a node enforces network policies, with the reason. */
-    public enum Mode {
-        ENFORCING("the node enforces network policies"),
-        WAITING("the node is waiting for the network policies or the pod lists from the authority"),
-        CLOSED(
-                "new pods have no connectivity until the node has received the network policies"
-                        + " from the authority"),
-        FAILED("the node failed to apply the network policies"),
-        DISABLED("network policies are disabled in the Fabric"),
-        NO_PODS("Selvedge does not attach the pods of this node");
-
-        private final String description;
-
-        Mode(String description) {
-            this.description = description;
-        }
-
-        public String description() {
-            return description;
-        }
+    public String description() {
+      return description;
     }
+  }
 
-    /** Returns whether the kernel enforces {@link #policies}. */
-    public boolean isEnforcing() {
-        return mode == Mode.ENFORCING;
-    }
+  /** Returns whether the kernel enforces {@link #policies}. */
+  public boolean isEnforcing() {
+    return mode == Mode.ENFORCING;
+  }
 
-    /**
-     * Returns the time at which the authority published the policies, or null if there are none.
-     */
-    public @Nullable Instant publishedAt() {
-        var snapshot = policies.snapshot();
-        return snapshot == null ? null : Instant.ofEpochSecond(snapshot.publishedAt());
-    }
+  /** Returns the time at which the authority published the policies, or null if there are none. */
+  public @Nullable Instant publishedAt() {
+    var snapshot = policies.snapshot();
+    return snapshot == null ? null : Instant.ofEpochSecond(snapshot.publishedAt());
+  }
 }

@@ -9,11 +9,11 @@ package io.selvedge.node.status;
  * @param shed the number of items dropped since the queue was created
  */
 public record QueueStats(long length, long shed) {
-    /**
-     * Returns whether the queue is longer than random fluctuation would explain, that is, at least
-     * 16 items long.
-     */
-    public boolean isLong() {
-        return length >= 16;
-    }
+  /**
+   * Returns whether the queue is longer than random fluctuation would explain, that is, at least 16
+   * items long.
+   */
+  public boolean isLong() {
+    return length >= 16;
+  }
 }

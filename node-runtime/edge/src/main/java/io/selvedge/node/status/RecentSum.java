@@ -7,24 +7,24 @@ import java.util.TreeMap;
 
 /** Sums up the growth of a counter during a recent period, to the minute. Not thread-safe. */
 public final class RecentSum {
-    private final Duration period;
-    private final TreeMap<Long, Long> byMinute = new TreeMap<>();
-    private long last = Long.MAX_VALUE;
+  private final Duration period;
+  private final TreeMap<Long, Long> byMinute = new TreeMap<>();
+  private long last = Long.MAX_VALUE;
 
-    public RecentSum(Duration period) {
-        this.period = period;
-    }
+  public RecentSum(Duration period) {
+    this.period = period;
+  }
 
-    /** Records a reading of the counter. The first reading, and one after a reset, add nothing. */
-    public void add(long counter, long nowMillis) {
-        if (counter > last) {
-            byMinute.merge(nowMillis / 60_000, counter - last, Long::sum);
-        }
-        last = counter;
-        byMinute.headMap(nowMillis / 60_000 - period.toMinutes()).clear();
+  /** Records a reading of the counter. The first reading, and one after a reset, add nothing. */
+  public void add(long counter, long nowMillis) {
+    if (counter > last) {
+      byMinute.merge(nowMillis / 60_000, counter - last, Long::sum);
     }
+    last = counter;
+    byMinute.headMap(nowMillis / 60_000 - period.toMinutes()).clear();
+  }
 
-    public long sum() {
-        return byMinute.values().stream().mapToLong(Long::longValue).sum();
-    }
+  public long sum() {
+    return byMinute.values().stream().mapToLong(Long::longValue).sum();
+  }
 }

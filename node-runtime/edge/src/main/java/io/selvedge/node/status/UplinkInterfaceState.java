@@ -15,21 +15,19 @@ import org.jspecify.annotations.Nullable;
  *     never been present
  */
 public record UplinkInterfaceState(
-        String device,
-        Status use,
-        @Nullable IpAddress address,
-        @Nullable MeteredUplinkBudget budget,
-        MeteredUplinkBudget.@Nullable Usage usage) {
-    /** The current role or availability of an uplink. */
-    public enum Status {
-        ACTIVE,
-        STANDBY,
-        /**
-         * The uplink ranks above the active uplink, but is not used because it is losing packets.
-         */
-        FAILING,
-        EXHAUSTED,
-        /** The uplink has no carrier, no address or no default route. */
-        DOWN
-    }
+    String device,
+    Status use,
+    @Nullable IpAddress address,
+    @Nullable MeteredUplinkBudget budget,
+    MeteredUplinkBudget.@Nullable Usage usage) {
+  /** The current role or availability of an uplink. */
+  public enum Status {
+    ACTIVE,
+    STANDBY,
+    /** The uplink ranks above the active uplink, but is not used because it is losing packets. */
+    FAILING,
+    EXHAUSTED,
+    /** The uplink has no carrier, no address or no default route. */
+    DOWN
+  }
 }

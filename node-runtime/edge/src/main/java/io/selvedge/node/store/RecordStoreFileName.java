@@ -11,35 +11,35 @@ import java.util.regex.Pattern;
  * generation is current.
  */
 record RecordStoreFileName(Kind part, long generation) {
-    private static final Pattern NAME = Pattern.compile("(snapshot|log)\\.([1-9][0-9]{0,17})");
+  private static final Pattern NAME = Pattern.compile("(snapshot|log)\\.([1-9][0-9]{0,17})");
 
-    enum Kind {
-        SNAPSHOT("snapshot", 1),
-        LOG("log", 2);
+  enum Kind {
+    SNAPSHOT("snapshot", 1),
+    LOG("log", 2);
 
-        private final String prefix;
-        private final int number;
+    private final String prefix;
+    private final int number;
 
-        Kind(String prefix, int number) {
-            this.prefix = prefix;
-            this.number = number;
-        }
-
-        int number() {
-            return number;
-        }
+    Kind(String prefix, int number) {
+      this.prefix = prefix;
+      this.number = number;
     }
 
-    String name() {
-        return part.prefix + "." + generation;
+    int number() {
+      return number;
     }
+  }
 
-    static Optional<RecordStoreFileName> parse(String name) {
-        var matcher = NAME.matcher(name);
-        if (!matcher.matches()) {
-            return Optional.empty();
-        }
-        var part = matcher.group(1).equals(Kind.LOG.prefix) ? Kind.LOG : Kind.SNAPSHOT;
-        return Optional.of(new RecordStoreFileName(part, Long.parseLong(matcher.group(2))));
+  String name() {
+    return part.prefix + "." + generation;
+  }
+
+  static Optional<RecordStoreFileName> parse(String name) {
+    var matcher = NAME.matcher(name);
+    if (!matcher.matches()) {
+      return Optional.empty();
     }
+    var part = matcher.group(1).equals(Kind.LOG.prefix) ? Kind.LOG : Kind.SNAPSHOT;
+    return Optional.of(new RecordStoreFileName(part, Long.parseLong(matcher.group(2))));
+  }
 }

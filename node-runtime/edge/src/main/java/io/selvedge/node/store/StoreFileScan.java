@@ -13,39 +13,37 @@ import java.util.List;
  */
 record StoreFileScan(List<LocatedFrame> valid, int end, int corruptBytes) {
 
-    StoreFileScan {
-        valid = List.copyOf(valid);
-    }
+  StoreFileScan {
+    valid = List.copyOf(valid);
+  }
 
-    record LocatedFrame(StoreFrame frame, RecordFileLocation location) {}
+  record LocatedFrame(StoreFrame frame, RecordFileLocation location) {}
 
-    /** Decides whether a parsed frame is authentic. */
-    @FunctionalInterface
-    interface FrameAuthenticator {
-        boolean isValid(LocatedFrame located, byte[] content);
-    }
+  /** Decides whether a parsed frame is authentic. */
+  @FunctionalInterface
+  interface FrameAuthenticator {
+    boolean isValid(LocatedFrame located, byte[] content);
+  }
 
-    static StoreFileScan of(
-            RecordStoreFileName file, byte[] content, FrameAuthenticator validator) {
-        var valid = new ArrayList<LocatedFrame>();
-        int end = 0;
-        int corruptBytes = 0;
-        for (int at = 0; at < content.length; ) {
-            var frame = StoreFrame.parse(content, at);
-            var located =
-                    frame == null
-                            ? null
-                            : new LocatedFrame(
-                                    frame, new RecordFileLocation(file, at, frame.size()));
-            if (located == null || !validator.isValid(located, content)) {
-                at++;
-                continue;
-            }
-            valid.add(located);
-            corruptBytes += at - end;
-            at += located.frame().size();
-            end = at;
-        }
-        return new StoreFileScan(valid, end, corruptBytes);
+  static StoreFileScan of(RecordStoreFileName file, byte[] content, FrameAuthenticator validator) {
+    var valid = new ArrayList<LocatedFrame>();
+    int end = 0;
+    int corruptBytes = 0;
+    for (int at = 0; at < content.length; ) {
+      var frame = StoreFrame.parse(content, at);
+      var located =
+          frame == null
+              ? null
+              : new LocatedFrame(frame, new RecordFileLocation(file, at, frame.size()));
+      if (located == null || !validator.isValid(located, content)) {
+        at++;
+        continue;
+      }
+      valid.add(located);
+      corruptBytes += at - end;
+      at += located.frame().size();
+      end = at;
     }
+    return new StoreFileScan(valid, end, corruptBytes);
+  }
 }

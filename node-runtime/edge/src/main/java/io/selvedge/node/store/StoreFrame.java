@@ -13,75 +13,75 @@ import org.jspecify.annotations.Nullable;
  * altered, moved, or left over from an older file.
  */
 record StoreFrame(Kind kind, Bytes body) {
-    private static final int HEADER_SIZE = 5;
-    private static final int OVERHEAD = HEADER_SIZE + StoreHmacKey.HMAC_SIZE;
+  private static final int HEADER_SIZE = 5;
+  private static final int OVERHEAD = HEADER_SIZE + StoreHmacKey.HMAC_SIZE;
 
-    enum Kind {
-        /** The body is a signed record. */
-        RECORD(1),
-        /** The body is the hash of a record to delete. */
-        DROP(2),
-        /** The last frame of a snapshot. The body is the number of records in the snapshot. */
-        END(3);
+  enum Kind {
+    /** The body is a signed record. */
+    RECORD(1),
+    /** The body is the hash of a record to delete. */
+    DROP(2),
+    /** The last frame of a snapshot. The body is the number of records in the snapshot. */
+    END(3);
 
-        private final int number;
+    private final int number;
 
-        Kind(int number) {
-            this.number = number;
+    Kind(int number) {
+      this.number = number;
+    }
+
+    private static @Nullable Kind of(int number) {
+      for (var kind : values()) {
+        if (kind.number == number) {
+          return kind;
         }
-
-        private static @Nullable Kind of(int number) {
-            for (var kind : values()) {
-                if (kind.number == number) {
-                    return kind;
-                }
-            }
-            return null;
-        }
+      }
+      return null;
     }
+  }
 
-    static StoreFrame end(long records) {
-        return new StoreFrame(
-                Kind.END, Bytes.of(ByteBuffer.allocate(Long.BYTES).putLong(records).array()));
-    }
+  static StoreFrame end(long records) {
+    return new StoreFrame(
+        Kind.END, Bytes.of(ByteBuffer.allocate(Long.BYTES).putLong(records).array()));
+  }
 
-    int size() {
-        return OVERHEAD + body.size();
-    }
+  int size() {
+    return OVERHEAD + body.size();
+  }
 
-    /** Encodes the frame, including its HMAC, for the given location. */
-    byte[] encode(StoreHmacKey key, RecordFileLocation location) {
-        byte[] bytes =
-                ByteBuffer.allocate(size())
-                        .putInt(body.size())
-                        .put((byte) kind.number)
-                        .put(body.toArray())
-                        .array();
-        byte[] hmac = key.hmac(location, bytes, 0);
-        System.arraycopy(hmac, 0, bytes, bytes.length - hmac.length, hmac.length);
-        return bytes;
-    }
+  /** Encodes the frame, including its HMAC, for the given location. */
+  byte[] encode(StoreHmacKey key, RecordFileLocation location) {
+    byte[] bytes =
+        ByteBuffer.allocate(size())
+            .putInt(body.size())
+            .put((byte) kind.number)
+            .put(body.toArray())
+            .array();
+    byte[] hmac = key.hmac(location, bytes, 0);
+    System.arraycopy(hmac, 0, bytes, bytes.length - hmac.length, hmac.length);
+    return bytes;
+  }
 
-    /**
-     * Parses the frame at an offset without verifying its HMAC. Returns null if the header at that
-     * offset is not plausible.
-     */
-    static @Nullable StoreFrame parse(byte[] file, int offset) {
-        if (file.length - offset < OVERHEAD) {
-            return null;
-        }
-        var bytes = ByteBuffer.wrap(file);
-        int length = bytes.getInt(offset);
-        boolean fits =
-                length > 0
-                        && length <= RecordCodec.RECORD_SIZE_MAX
-                        && length <= file.length - offset - OVERHEAD;
-        var kind = Kind.of(bytes.get(offset + 4));
-        if (!fits || kind == null) {
-            return null;
-        }
-        byte[] body = new byte[length];
-        bytes.get(offset + HEADER_SIZE, body);
-        return new StoreFrame(kind, Bytes.of(body));
+  /**
+   * Parses the frame at an offset without verifying its HMAC. Returns null if the header at that
+   * offset is not plausible.
+   */
+  static @Nullable StoreFrame parse(byte[] file, int offset) {
+    if (file.length - offset < OVERHEAD) {
+      return null;
     }
+    var bytes = ByteBuffer.wrap(file);
+    int length = bytes.getInt(offset);
+    boolean fits =
+        length > 0
+            && length <= RecordCodec.RECORD_SIZE_MAX
+            && length <= file.length - offset - OVERHEAD;
+    var kind = Kind.of(bytes.get(offset + 4));
+    if (!fits || kind == null) {
+      return null;
+    }
+    byte[] body = new byte[length];
+    bytes.get(offset + HEADER_SIZE, body);
+    return new StoreFrame(kind, Bytes.of(body));
+  }
 }

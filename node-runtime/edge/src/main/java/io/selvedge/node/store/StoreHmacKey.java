@@ -21,69 +21,67 @@ import org.jspecify.annotations.Nullable;
  * stored in a file with a checksum. Not thread-safe.
  */
 final class StoreHmacKey {
-    static final String NAME = "store.key";
-    static final int HMAC_SIZE = 16;
+  static final String NAME = "store.key";
+  static final int HMAC_SIZE = 16;
 
-    private static final int KEY_SIZE = 32;
+  private static final int KEY_SIZE = 32;
 
-    private final Mac mac;
+  private final Mac mac;
 
-    private StoreHmacKey(byte[] key) {
-        try {
-            mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-        } catch (GeneralSecurityException impossible) {
-            throw new AssertionError(impossible);
-        }
+  private StoreHmacKey(byte[] key) {
+    try {
+      mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(key, "HmacSHA256"));
+    } catch (GeneralSecurityException impossible) {
+      throw new AssertionError(impossible);
     }
+  }
 
-    /** Reads the key from disk, or returns null if the key file is missing or corrupt. */
-    static @Nullable StoreHmacKey read(FileStorage disk) throws IOException {
-        byte[] file;
-        try {
-            file = disk.read(NAME);
-        } catch (NoSuchFileException none) {
-            return null;
-        }
-        byte[] key = Arrays.copyOf(file, KEY_SIZE);
-        return Arrays.equals(file, file(key)) ? new StoreHmacKey(key) : null;
+  /** Reads the key from disk, or returns null if the key file is missing or corrupt. */
+  static @Nullable StoreHmacKey read(FileStorage disk) throws IOException {
+    byte[] file;
+    try {
+      file = disk.read(NAME);
+    } catch (NoSuchFileException none) {
+      return null;
     }
+    byte[] key = Arrays.copyOf(file, KEY_SIZE);
+    return Arrays.equals(file, file(key)) ? new StoreHmacKey(key) : null;
+  }
 
-    /** Generates a new key and writes it to disk. */
-    static StoreHmacKey generate(FileStorage disk, RandomGenerator random) throws IOException {
-        byte[] key = new byte[KEY_SIZE];
-        random.nextBytes(key);
-        disk.replace(NAME, out -> out.write(file(key)));
-        return new StoreHmacKey(key);
-    }
+  /** Generates a new key and writes it to disk. */
+  static StoreHmacKey generate(FileStorage disk, RandomGenerator random) throws IOException {
+    byte[] key = new byte[KEY_SIZE];
+    random.nextBytes(key);
+    disk.replace(NAME, out -> out.write(file(key)));
+    return new StoreHmacKey(key);
+  }
 
-    /**
-     * Computes the HMAC over a frame's location and its bytes, which start at index {@code from}.
-     */
-    byte[] hmac(RecordFileLocation location, byte[] bytes, int from) {
-        mac.update(
-                ByteBuffer.allocate(17)
-                        .put((byte) location.file().part().number())
-                        .putLong(location.file().generation())
-                        .putLong(location.offset())
-                        .flip());
-        mac.update(bytes, from, location.size() - HMAC_SIZE);
-        return Arrays.copyOf(mac.doFinal(), HMAC_SIZE);
-    }
+  /** Computes the HMAC over a frame's location and its bytes, which start at index {@code from}. */
+  byte[] hmac(RecordFileLocation location, byte[] bytes, int from) {
+    mac.update(
+        ByteBuffer.allocate(17)
+            .put((byte) location.file().part().number())
+            .putLong(location.file().generation())
+            .putLong(location.offset())
+            .flip());
+    mac.update(bytes, from, location.size() - HMAC_SIZE);
+    return Arrays.copyOf(mac.doFinal(), HMAC_SIZE);
+  }
 
-    /**
-     * Returns whether the frame whose bytes start at index {@code from} has a valid HMAC for the
-     * given location.
-     */
-    boolean verify(RecordFileLocation location, byte[] bytes, int from) {
-        int end = from + location.size();
-        byte[] found = Arrays.copyOfRange(bytes, end - HMAC_SIZE, end);
-        return MessageDigest.isEqual(found, hmac(location, bytes, from));
-    }
+  /**
+   * Returns whether the frame whose bytes start at index {@code from} has a valid HMAC for the
+   * given location.
+   */
+  boolean verify(RecordFileLocation location, byte[] bytes, int from) {
+    int end = from + location.size();
+    byte[] found = Arrays.copyOfRange(bytes, end - HMAC_SIZE, end);
+    return MessageDigest.isEqual(found, hmac(location, bytes, from));
+  }
 
-    private static byte[] file(byte[] key) {
-        var crc = new CRC32C();
-        crc.update(key);
-        return ByteBuffer.allocate(KEY_SIZE + 4).put(key).putInt((int) crc.getValue()).array();
-    }
+  private static byte[] file(byte[] key) {
+    var crc = new CRC32C();
+    crc.update(key);
+    return ByteBuffer.allocate(KEY_SIZE + 4).put(key).putInt((int) crc.getValue()).array();
+  }
 }

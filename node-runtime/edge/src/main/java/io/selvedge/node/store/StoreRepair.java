@@ -15,110 +15,104 @@ import org.slf4j.LoggerFactory;
  * rewritten.
  */
 final class StoreRepair {
-    private static final String BACKUP_SUFFIX = ".broken";
+  private static final String BACKUP_SUFFIX = ".broken";
 
-    private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
+  private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
 
-    private final FileStorage disk;
-    private final StoreFileLoader recovery;
-    private final StoreWriter files;
+  private final FileStorage disk;
+  private final StoreFileLoader recovery;
+  private final StoreWriter files;
 
-    StoreRepair(FileStorage disk, StoreHmacKey key, StoreFileLoader recovery) {
-        this.disk = disk;
-        this.recovery = recovery;
-        this.files =
-                new StoreWriter(
-                        disk,
-                        key,
-                        recovery.generation(),
-                        recovery.snapshotEnd(),
-                        recovery.logEnd());
+  StoreRepair(FileStorage disk, StoreHmacKey key, StoreFileLoader recovery) {
+    this.disk = disk;
+    this.recovery = recovery;
+    this.files =
+        new StoreWriter(
+            disk, key, recovery.generation(), recovery.snapshotEnd(), recovery.logEnd());
+  }
+
+  FileRecordStore open(long floor) throws IOException {
+    recovery.outdated().forEach(this::remove);
+    var backups = new TreeSet<String>();
+    if (!recovery.damaged().isEmpty()) {
+      backUp(backups);
     }
-
-    FileRecordStore open(long floor) throws IOException {
-        recovery.outdated().forEach(this::remove);
-        var backups = new TreeSet<String>();
-        if (!recovery.damaged().isEmpty()) {
-            backUp(backups);
-        }
-        if (recovery.generation() == 0 || recovery.usedSignatures()) {
-            rewrite();
-        } else {
-            repairInPlace();
-        }
-        var found =
-                new FileRecordStore.RecoveryReport(
-                        recovery.tornBytes(),
-                        !recovery.damaged().isEmpty(),
-                        recovery.usedSignatures(),
-                        backups);
-        return FileRecordStore.of(disk, files, recovery, found, floor);
+    if (recovery.generation() == 0 || recovery.usedSignatures()) {
+      rewrite();
+    } else {
+      repairInPlace();
     }
+    var found =
+        new FileRecordStore.RecoveryReport(
+            recovery.tornBytes(),
+            !recovery.damaged().isEmpty(),
+            recovery.usedSignatures(),
+            backups);
+    return FileRecordStore.of(disk, files, recovery, found, floor);
+  }
 
-    /**
-     * Truncates a torn log and tries to rewrite corrupt files. A failed rewrite, for example on a
-     * full disk, is tolerated because the valid frames remain readable.
-     */
-    private void repairInPlace() {
-        if (recovery.tornBytes() > 0) {
-            files.markTornTail();
-        }
-        if (!recovery.damaged().isEmpty()) {
-            try {
-                rewrite();
-            } catch (IOException failed) {
-                LOG.warn(
-                        "failed to rewrite the corrupt record files; using them as they are",
-                        failed);
-            }
-        }
-        files.prepareAppend();
+  /**
+   * Truncates a torn log and tries to rewrite corrupt files. A failed rewrite, for example on a
+   * full disk, is tolerated because the valid frames remain readable.
+   */
+  private void repairInPlace() {
+    if (recovery.tornBytes() > 0) {
+      files.markTornTail();
     }
-
-    private void rewrite() throws IOException {
-        var index = recovery.index();
-        var entries = List.copyOf(index.entries());
-        index.relocate(files.rewrite(entries, record -> recovery.body(record.hash())));
+    if (!recovery.damaged().isEmpty()) {
+      try {
+        rewrite();
+      } catch (IOException failed) {
+        LOG.warn("failed to rewrite the corrupt record files; using them as they are", failed);
+      }
     }
+    files.prepareAppend();
+  }
 
-    /**
-     * Backs up the corrupt files. The backups of earlier repairs are deleted, so that a failing
-     * disk does not fill up with copies.
-     */
-    private void backUp(Set<String> backups) throws IOException {
-        for (var name : disk.list()) {
-            if (name.endsWith(BACKUP_SUFFIX)) {
-                remove(name);
-            }
-        }
-        for (var name : recovery.damaged()) {
-            if (disk.list().contains(name)) {
-                try {
-                    byte[] content = disk.read(name);
-                    disk.replace(name + BACKUP_SUFFIX, out -> out.write(content));
-                    backups.add(name + BACKUP_SUFFIX);
-                } catch (IOException failed) {
-                    LOG.atWarn()
-                            .addKeyValue("file", name)
-                            .setCause(failed)
-                            .log("failed to back up a corrupt record file");
-                }
-            }
-        }
+  private void rewrite() throws IOException {
+    var index = recovery.index();
+    var entries = List.copyOf(index.entries());
+    index.relocate(files.rewrite(entries, record -> recovery.body(record.hash())));
+  }
+
+  /**
+   * Backs up the corrupt files. The backups of earlier repairs are deleted, so that a failing disk
+   * does not fill up with copies.
+   */
+  private void backUp(Set<String> backups) throws IOException {
+    for (var name : disk.list()) {
+      if (name.endsWith(BACKUP_SUFFIX)) {
+        remove(name);
+      }
     }
-
-    /**
-     * Deletes a file. A failure is only logged, because a leftover file is harmless and the next
-     * start retries.
-     */
-    private void remove(String name) {
+    for (var name : recovery.damaged()) {
+      if (disk.list().contains(name)) {
         try {
-            disk.delete(name);
+          byte[] content = disk.read(name);
+          disk.replace(name + BACKUP_SUFFIX, out -> out.write(content));
+          backups.add(name + BACKUP_SUFFIX);
         } catch (IOException failed) {
-            LOG.atWarn()
-                    .addKeyValue("file", name)
-                    .setCause(failed)
-                    .log("failed to delete an obsolete record file");
+          LOG.atWarn()
+              .addKeyValue("file", name)
+              .setCause(failed)
+              .log("failed to back up a corrupt record file");
         }
+      }
     }
+  }
+
+  /**
+   * Deletes a file. A failure is only logged, because a leftover file is harmless and the next
+   * start retries.
+   */
+  private void remove(String name) {
+    try {
+      disk.delete(name);
+    } catch (IOException failed) {
+      LOG.atWarn()
+          .addKeyValue("file", name)
+          .setCause(failed)
+          .log("failed to delete an obsolete record file");
+    }
+  }
 }

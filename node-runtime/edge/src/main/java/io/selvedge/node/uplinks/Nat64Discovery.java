@@ -15,32 +15,32 @@ import org.jspecify.annotations.Nullable;
  * the background and never block the caller. Not thread-safe.
  */
 final class Nat64Discovery {
-    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(15);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(15);
 
-    private volatile @Nullable Nat64 found;
-    private long due = System.nanoTime();
+  private volatile @Nullable Nat64 found;
+  private long due = System.nanoTime();
 
-    /**
-     * Returns the most recently discovered NAT64 prefix, or null if there is none. Starts a new
-     * lookup if the refresh interval has passed.
-     */
-    @Nullable Nat64 current() {
-        if (System.nanoTime() - due >= 0) {
-            due = System.nanoTime() + REFRESH_INTERVAL.toNanos();
-            Thread.ofPlatform().daemon().name("nat64").start(this::lookUp);
-        }
-        return found;
+  /**
+   * Returns the most recently discovered NAT64 prefix, or null if there is none. Starts a new
+   * lookup if the refresh interval has passed.
+   */
+  @Nullable Nat64 current() {
+    if (System.nanoTime() - due >= 0) {
+      due = System.nanoTime() + REFRESH_INTERVAL.toNanos();
+      Thread.ofPlatform().daemon().name("nat64").start(this::lookUp);
     }
+    return found;
+  }
 
-    private void lookUp() {
-        try {
-            var answers =
-                    Stream.of(InetAddress.getAllByName("ipv4only.arpa"))
-                            .map(each -> IpAddress.of(each.getAddress()))
-                            .toList();
-            found = Nat64.of(answers).orElse(null);
-        } catch (UnknownHostException unresolved) {
-            // The previous result remains in use.
-        }
+  private void lookUp() {
+    try {
+      var answers =
+          Stream.of(InetAddress.getAllByName("ipv4only.arpa"))
+              .map(each -> IpAddress.of(each.getAddress()))
+              .toList();
+      found = Nat64.of(answers).orElse(null);
+    } catch (UnknownHostException unresolved) {
+      // The previous result remains in use.
     }
+  }
 }

@@ -50,385 +50,353 @@ import org.jspecify.annotations.Nullable;
  * treated as an uplink. Thread-safe.
  */
 public final class UplinkController implements AutoCloseable {
-    private static final String FAULT_KEY = "uplinks";
+  private static final String FAULT_KEY = "uplinks";
 
-    /**
-     * The maximum number of IKE endpoints probed per uplink. Connectors come first, and public
-     * peers are added in case the connectors are down.
-     */
-    private static final int MAX_PROBE_TARGETS = 3;
+  /**
+   * The maximum number of IKE endpoints probed per uplink. Connectors come first, and public peers
+   * are added in case the connectors are down.
+   */
+  private static final int MAX_PROBE_TARGETS = 3;
 
-    /**
-     * The number of one-second selection rounds for which an uplink stays usable after its data
-     * budget is exhausted. The delay lets tunnels move to another uplink without losing packets.
-     */
-    private static final int GRACE_ROUNDS = 3;
+  /**
+   * The number of one-second selection rounds for which an uplink stays usable after its data
+   * budget is exhausted. The delay lets tunnels move to another uplink without losing packets.
+   */
+  private static final int GRACE_ROUNDS = 3;
 
-    private final UplinkSettings settings;
-    private final UnderlayAddressReader host;
-    private final AddressScanSchedule scanSchedule;
-    private final StatusRegistry statusRegistry;
-    private final PodTrafficIdleTracker activity;
-    private final Path choiceFile;
-    private final Map<String, UplinkMeter> meters = new HashMap<>();
-    private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
-    private final Map<Uplink, Integer> exhaustedRounds = new HashMap<>();
-    private final Nat64Discovery nat64Discovery = new Nat64Discovery();
-    private @Nullable UplinkSelector selector;
-    private List<Uplink> present = List.of();
-    private UnderlayPrefixesAndRoutes localNetwork = UnderlayPrefixesAndRoutes.UNKNOWN;
-    private String savedChoice = "";
-    private int secondsInRound;
+  private final UplinkSettings settings;
+  private final UnderlayAddressReader host;
+  private final AddressScanSchedule scanSchedule;
+  private final StatusRegistry statusRegistry;
+  private final PodTrafficIdleTracker activity;
+  private final Path choiceFile;
+  private final Map<String, UplinkMeter> meters = new HashMap<>();
+  private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
+  private final Map<Uplink, Integer> exhaustedRounds = new HashMap<>();
+  private final Nat64Discovery nat64Discovery = new Nat64Discovery();
+  private @Nullable UplinkSelector selector;
+  private List<Uplink> present = List.of();
+  private UnderlayPrefixesAndRoutes localNetwork = UnderlayPrefixesAndRoutes.UNKNOWN;
+  private String savedChoice = "";
+  private int secondsInRound;
 
-    /**
-     * Creates a controller for the uplinks in the node's settings.
-     *
-     * @param changes a counter that increases whenever the host's interfaces, addresses or routes
-     *     may have changed
-     */
-    public UplinkController(
-            NodeSettings node,
-            LongSupplier changes,
-            StatusRegistry statusRegistry,
-            PodTrafficIdleTracker activity) {
-        this.settings = node.uplinks();
-        this.host = UnderlayAddressReader.of(node);
-        this.scanSchedule = new AddressScanSchedule(changes);
-        this.statusRegistry = statusRegistry;
-        this.activity = activity;
-        this.choiceFile = node.dataDir().resolve("uplink");
-        for (var each : settings.configured()) {
-            if (each.budget() != null) {
-                meters.put(
-                        each.device(),
-                        new UplinkMeter(each.device(), each.budget(), node.dataDir()));
-            }
-        }
+  /**
+   * Creates a controller for the uplinks in the node's settings.
+   *
+   * @param changes a counter that increases whenever the host's interfaces, addresses or routes may
+   *     have changed
+   */
+  public UplinkController(
+      NodeSettings node,
+      LongSupplier changes,
+      StatusRegistry statusRegistry,
+      PodTrafficIdleTracker activity) {
+    this.settings = node.uplinks();
+    this.host = UnderlayAddressReader.of(node);
+    this.scanSchedule = new AddressScanSchedule(changes);
+    this.statusRegistry = statusRegistry;
+    this.activity = activity;
+    this.choiceFile = node.dataDir().resolve("uplink");
+    for (var each : settings.configured()) {
+      if (each.budget() != null) {
+        meters.put(each.device(), new UplinkMeter(each.device(), each.budget(), node.dataDir()));
+      }
     }
+  }
 
-    /**
-     * Runs one round of uplink selection and returns the current choice. Must be called once before
-     * the first plan is computed, and then once per second unless {@link #isIdle}.
-     */
-    public synchronized UplinkChoice next() {
-        refresh();
-        var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
-        var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
-        var current = selector();
-        // A round lasts until its replies can have arrived, unless the active uplink is gone.
-        if (++secondsInRound * 1_000 >= statusRegistry.link().timeoutMillis()
-                || usable.stream().noneMatch(each -> each.equals(current.chosen()))) {
-            secondsInRound = 0;
-            sendProbes(
-                    current.next(
-                            candidates.isEmpty()
-                                    ? usable.stream()
-                                            .map(each ->
-                                                    new Candidate(
-                                                            each,
-                                                            ProbePolicy.ON_FAILURE,
-                                                            List.of()))
-                                            .toList()
-                                    : candidates,
-                            !candidates.isEmpty() && areConnectorsUnhealthy()));
-        }
-        var chosen = current.chosen();
-        var selected =
-                Stream.concat(
-                                Stream.ofNullable(chosen),
-                                Stream.ofNullable(chosen).flatMap(this::siblings))
-                        .toList();
-        boolean exhausted =
-                usable.isEmpty()
-                        && settings.configured().stream()
-                                .anyMatch(each -> isExhausted(each.device()));
-        var choice =
-                new UplinkChoice(
-                        selected,
-                        isManaged() ? present : List.of(),
-                        chosen == null ? null : nat64(chosen),
-                        exhausted,
-                        exhaustedAddresses());
-        if (isManaged()) {
-            publishStatus(chosen, exhausted);
-        }
-        return choice;
+  /**
+   * Runs one round of uplink selection and returns the current choice. Must be called once before
+   * the first plan is computed, and then once per second unless {@link #isIdle}.
+   */
+  public synchronized UplinkChoice next() {
+    refresh();
+    var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
+    var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
+    var current = selector();
+    // A round lasts until its replies can have arrived, unless the active uplink is gone.
+    if (++secondsInRound * 1_000 >= statusRegistry.link().timeoutMillis()
+        || usable.stream().noneMatch(each -> each.equals(current.chosen()))) {
+      secondsInRound = 0;
+      sendProbes(
+          current.next(
+              candidates.isEmpty()
+                  ? usable.stream()
+                      .map(each -> new Candidate(each, ProbePolicy.ON_FAILURE, List.of()))
+                      .toList()
+                  : candidates,
+              !candidates.isEmpty() && areConnectorsUnhealthy()));
     }
+    var chosen = current.chosen();
+    var selected =
+        Stream.concat(Stream.ofNullable(chosen), Stream.ofNullable(chosen).flatMap(this::siblings))
+            .toList();
+    boolean exhausted =
+        usable.isEmpty()
+            && settings.configured().stream().anyMatch(each -> isExhausted(each.device()));
+    var choice =
+        new UplinkChoice(
+            selected,
+            isManaged() ? present : List.of(),
+            chosen == null ? null : nat64(chosen),
+            exhausted,
+            exhaustedAddresses());
+    if (isManaged()) {
+      publishStatus(chosen, exhausted);
+    }
+    return choice;
+  }
 
-    /**
-     * Returns whether the choice can change only with the host's addresses or routes. That is the
-     * case if there is nothing to meter, no other uplink to compare and no NAT64 prefix to
-     * discover.
-     */
-    synchronized boolean isIdle() {
-        return !isManaged()
-                && present.size() < 2
-                && present.stream().noneMatch(each -> each.address().isV6())
-                && scanSchedule.isUpToDate();
-    }
+  /**
+   * Returns whether the choice can change only with the host's addresses or routes. That is the
+   * case if there is nothing to meter, no other uplink to compare and no NAT64 prefix to discover.
+   */
+  synchronized boolean isIdle() {
+    return !isManaged()
+        && present.size() < 2
+        && present.stream().noneMatch(each -> each.address().isV6())
+        && scanSchedule.isUpToDate();
+  }
 
-    /** Registers a listener that runs, on any thread, when {@link #isIdle} may have changed. */
-    void onChange(Runnable listener) {
-        statusRegistry.onChange("uplinks", listener);
-    }
+  /** Registers a listener that runs, on any thread, when {@link #isIdle} may have changed. */
+  void onChange(Runnable listener) {
+    statusRegistry.onChange("uplinks", listener);
+  }
 
-    private List<IpAddress> exhaustedAddresses() {
-        var exhausted = present.stream().filter(each -> isExhausted(each.device())).toList();
-        exhaustedRounds.keySet().retainAll(exhausted);
-        exhausted.forEach(each -> exhaustedRounds.merge(each, 1, Integer::sum));
-        return exhausted.stream()
-                .filter(each -> exhaustedRounds.getOrDefault(each, 0) > GRACE_ROUNDS)
-                .map(Uplink::address)
-                .toList();
-    }
+  private List<IpAddress> exhaustedAddresses() {
+    var exhausted = present.stream().filter(each -> isExhausted(each.device())).toList();
+    exhaustedRounds.keySet().retainAll(exhausted);
+    exhausted.forEach(each -> exhaustedRounds.merge(each, 1, Integer::sum));
+    return exhausted.stream()
+        .filter(each -> exhaustedRounds.getOrDefault(each, 0) > GRACE_ROUNDS)
+        .map(Uplink::address)
+        .toList();
+  }
 
-    private boolean isManaged() {
-        return !settings.configured().isEmpty();
-    }
+  private boolean isManaged() {
+    return !settings.configured().isEmpty();
+  }
 
-    private boolean isExhausted(String device) {
-        var meter = meters.get(device);
-        return meter != null && meter.isExhausted();
-    }
+  private boolean isExhausted(String device) {
+    var meter = meters.get(device);
+    return meter != null && meter.isExhausted();
+  }
 
-    private void refresh() {
-        try {
-            if (scanSchedule.isDue(MonotonicClock.nowMillis())) {
-                var all = host.uplinks();
-                localNetwork = all.size() > 1 ? host.prefixes() : UnderlayPrefixesAndRoutes.UNKNOWN;
-                present =
-                        isManaged()
-                                ? settings.configured().stream()
-                                        .flatMap(named ->
-                                                all.stream()
-                                                        .filter(each ->
-                                                                each.device()
-                                                                        .equals(named.device())))
-                                        .toList()
-                                : Stream.of(false, true)
-                                        .flatMap(v6 ->
-                                                all.stream()
-                                                        .filter(each -> each.address().isV6() == v6)
-                                                        .limit(1))
-                                        .toList();
-            }
-            for (var meter : meters.values()) {
-                meter.update(LocalDate.now(ZoneOffset.UTC));
-            }
-            statusRegistry.problems().clear("meters");
-        } catch (IOException failed) {
-            scanSchedule.failed();
-            statusRegistry
-                    .problems()
-                    .set(
-                            "meters",
-                            Problem.warning(
-                                    "failed to read the uplinks or to save their data usage: "
-                                            + failed));
-        }
+  private void refresh() {
+    try {
+      if (scanSchedule.isDue(MonotonicClock.nowMillis())) {
+        var all = host.uplinks();
+        localNetwork = all.size() > 1 ? host.prefixes() : UnderlayPrefixesAndRoutes.UNKNOWN;
+        present =
+            isManaged()
+                ? settings.configured().stream()
+                    .flatMap(
+                        named -> all.stream().filter(each -> each.device().equals(named.device())))
+                    .toList()
+                : Stream.of(false, true)
+                    .flatMap(
+                        v6 -> all.stream().filter(each -> each.address().isV6() == v6).limit(1))
+                    .toList();
+      }
+      for (var meter : meters.values()) {
+        meter.update(LocalDate.now(ZoneOffset.UTC));
+      }
+      statusRegistry.problems().clear("meters");
+    } catch (IOException failed) {
+      scanSchedule.failed();
+      statusRegistry
+          .problems()
+          .set(
+              "meters",
+              Problem.warning("failed to read the uplinks or to save their data usage: " + failed));
     }
+  }
 
-    /**
-     * Returns the selector, and creates it on first use from the saved choice, so that a restarted
-     * node stays on the uplink that its tunnels use.
-     */
-    private UplinkSelector selector() {
-        if (selector == null) {
-            try {
-                savedChoice = isManaged() ? BoundedFileReader.text(choiceFile, 256) : "";
-            } catch (IOException none) {
-                savedChoice = "";
-            }
-            selector =
-                    new UplinkSelector(
-                            present.stream()
-                                    .filter(each -> each.ipRouteArgs().equals(savedChoice))
-                                    .findFirst()
-                                    .orElse(null));
-        }
-        return selector;
+  /**
+   * Returns the selector, and creates it on first use from the saved choice, so that a restarted
+   * node stays on the uplink that its tunnels use.
+   */
+  private UplinkSelector selector() {
+    if (selector == null) {
+      try {
+        savedChoice = isManaged() ? BoundedFileReader.text(choiceFile, 256) : "";
+      } catch (IOException none) {
+        savedChoice = "";
+      }
+      selector =
+          new UplinkSelector(
+              present.stream()
+                  .filter(each -> each.ipRouteArgs().equals(savedChoice))
+                  .findFirst()
+                  .orElse(null));
     }
+    return selector;
+  }
 
-    private Stream<Uplink> siblings(Uplink uplink) {
-        return present.stream()
-                .filter(each ->
-                        each.address().isV6() != uplink.address().isV6()
-                                && (!isManaged() || each.device().equals(uplink.device())));
-    }
+  private Stream<Uplink> siblings(Uplink uplink) {
+    return present.stream()
+        .filter(each ->
+            each.address().isV6() != uplink.address().isV6()
+                && (!isManaged() || each.device().equals(uplink.device())));
+  }
 
-    /**
-     * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no
-     * prefix is known.
-     */
-    private @Nullable Nat64 nat64(Uplink uplink) {
-        if (!uplink.address().isV6() || siblings(uplink).findAny().isPresent()) {
-            return null;
-        }
-        return settings.nat64() == null ? nat64Discovery.current() : settings.nat64();
+  /**
+   * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no
+   * prefix is known.
+   */
+  private @Nullable Nat64 nat64(Uplink uplink) {
+    if (!uplink.address().isV6() || siblings(uplink).findAny().isPresent()) {
+      return null;
     }
+    return settings.nat64() == null ? nat64Discovery.current() : settings.nat64();
+  }
 
-    /** Returns the uplinks that have an address family in which a connector can be reached. */
-    private List<Candidate> candidates(List<Uplink> usable) {
-        var peers =
-                peers().filter(peer ->
-                                peer.via() == PeerPlan.PathType.DIRECT
-                                        && peer.alternates().punch() == null
-                                        && UplinkChoice.usesDefaultRoute(peer, localNetwork))
-                        .sorted(Comparator.comparing(PeerPlan::daemon))
-                        .toList();
-        var candidates = new ArrayList<Candidate>();
-        for (var uplink : usable) {
-            var nat64 = nat64(uplink);
-            if (endpoints(
-                            peers.stream()
-                                    .filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY),
-                            uplink,
-                            nat64)
-                    .findAny()
-                    .isPresent()) {
-                var policy =
-                        meters.containsKey(uplink.device()) || activity.isIdle()
-                                ? ProbePolicy.METERED
-                                : isManaged() ? ProbePolicy.ALWAYS : ProbePolicy.ON_FAILURE;
-                candidates.add(
-                        new Candidate(
-                                uplink,
-                                policy,
-                                endpoints(peers.stream(), uplink, nat64)
-                                        .limit(MAX_PROBE_TARGETS)
-                                        .toList()));
-            }
-        }
-        return candidates;
+  /** Returns the uplinks that have an address family in which a connector can be reached. */
+  private List<Candidate> candidates(List<Uplink> usable) {
+    var peers =
+        peers()
+            .filter(peer ->
+                peer.via() == PeerPlan.PathType.DIRECT
+                    && peer.alternates().punch() == null
+                    && UplinkChoice.usesDefaultRoute(peer, localNetwork))
+            .sorted(Comparator.comparing(PeerPlan::daemon))
+            .toList();
+    var candidates = new ArrayList<Candidate>();
+    for (var uplink : usable) {
+      var nat64 = nat64(uplink);
+      if (endpoints(
+              peers.stream().filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY),
+              uplink,
+              nat64)
+          .findAny()
+          .isPresent()) {
+        var policy =
+            meters.containsKey(uplink.device()) || activity.isIdle()
+                ? ProbePolicy.METERED
+                : isManaged() ? ProbePolicy.ALWAYS : ProbePolicy.ON_FAILURE;
+        candidates.add(
+            new Candidate(
+                uplink,
+                policy,
+                endpoints(peers.stream(), uplink, nat64).limit(MAX_PROBE_TARGETS).toList()));
+      }
     }
+    return candidates;
+  }
 
-    private static Stream<IkeEndpoint> endpoints(
-            Stream<PeerPlan> peers, Uplink uplink, @Nullable Nat64 nat64) {
-        return peers.flatMap(peer -> Stream.ofNullable(peer.toMainDaemon()))
-                .flatMap(connection ->
-                        Stream.ofNullable(
-                                        UplinkChoice.reachableAddress(
-                                                connection.remoteAddresses(), uplink, nat64))
-                                .map(address ->
-                                        new IkeEndpoint(
-                                                address, connection.remotePorts().getLast())));
-    }
+  private static Stream<IkeEndpoint> endpoints(
+      Stream<PeerPlan> peers, Uplink uplink, @Nullable Nat64 nat64) {
+    return peers
+        .flatMap(peer -> Stream.ofNullable(peer.toMainDaemon()))
+        .flatMap(connection ->
+            Stream.ofNullable(
+                    UplinkChoice.reachableAddress(connection.remoteAddresses(), uplink, nat64))
+                .map(address -> new IkeEndpoint(address, connection.remotePorts().getLast())));
+  }
 
-    private Stream<PeerPlan> peers() {
-        return Optional.ofNullable(statusRegistry.viewAndPlan()).stream()
-                .flatMap(decided -> decided.plan().peers().values().stream());
-    }
+  private Stream<PeerPlan> peers() {
+    return Optional.ofNullable(statusRegistry.viewAndPlan()).stream()
+        .flatMap(decided -> decided.plan().peers().values().stream());
+  }
 
-    /** Returns whether none of the tunnels to connectors is healthy. */
-    private boolean areConnectorsUnhealthy() {
-        return peers().filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY)
-                .flatMap(peer ->
-                        Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
-                .noneMatch(known ->
-                        known.health() == PathHealth.HEALTHY && !known.quality().isSuspect());
-    }
+  /** Returns whether none of the tunnels to connectors is healthy. */
+  private boolean areConnectorsUnhealthy() {
+    return peers()
+        .filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY)
+        .flatMap(peer -> Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
+        .noneMatch(known -> known.health() == PathHealth.HEALTHY && !known.quality().isSuspect());
+  }
 
-    private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {
-        for (var gone :
-                ikeProbers.keySet().stream().filter(each -> !present.contains(each)).toList()) {
-            Objects.requireNonNull(ikeProbers.remove(gone)).close();
-        }
-        probes.forEach((uplink, endpoints) ->
-                endpoints.forEach(endpoint ->
-                        ikeProbers
-                                .computeIfAbsent(
-                                        uplink,
-                                        _ ->
-                                                new UdpIkeProber(
-                                                        uplink.address(),
-                                                        answering -> answered(uplink, answering)))
-                                .probe(endpoint)));
+  private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {
+    for (var gone : ikeProbers.keySet().stream().filter(each -> !present.contains(each)).toList()) {
+      Objects.requireNonNull(ikeProbers.remove(gone)).close();
     }
+    probes.forEach((uplink, endpoints) ->
+        endpoints.forEach(endpoint ->
+            ikeProbers
+                .computeIfAbsent(
+                    uplink,
+                    _ ->
+                        new UdpIkeProber(
+                            uplink.address(), answering -> answered(uplink, answering)))
+                .probe(endpoint)));
+  }
 
-    private synchronized void answered(Uplink uplink, IkeEndpoint endpoint) {
-        selector().answered(uplink, endpoint);
-    }
+  private synchronized void answered(Uplink uplink, IkeEndpoint endpoint) {
+    selector().answered(uplink, endpoint);
+  }
 
-    private void publishStatus(@Nullable Uplink chosen, boolean exhausted) {
-        var states = new ArrayList<UplinkInterfaceState>();
-        for (var named : settings.configured()) {
-            var device = named.device();
-            boolean active = chosen != null && chosen.device().equals(device);
-            IpAddress address =
-                    Stream.concat(Stream.ofNullable(chosen), present.stream())
-                            .filter(each -> each.device().equals(device))
-                            .map(Uplink::address)
-                            .findFirst()
-                            .orElse(null);
-            var waiting =
-                    states.stream().anyMatch(each -> each.use() == Status.ACTIVE)
-                            ? Status.STANDBY
-                            : Status.FAILING;
-            var use =
-                    active
-                            ? Status.ACTIVE
-                            : isExhausted(device)
-                                    ? Status.EXHAUSTED
-                                    : address == null ? Status.DOWN : waiting;
-            var meter = meters.get(device);
-            states.add(
-                    new UplinkInterfaceState(
-                            device,
-                            use,
-                            address,
-                            named.budget(),
-                            meter == null ? null : meter.usage()));
-        }
-        statusRegistry.publish(states);
-        var problems =
-                states.stream()
-                        .filter(each -> each.use() != Status.ACTIVE && each.use() != Status.STANDBY)
-                        .map(each -> each.device() + " is " + EnumNames.lower(each.use()))
-                        .collect(Collectors.joining(", "));
-        if (chosen == null) {
-            statusRegistry
-                    .problems()
-                    .set(
-                            FAULT_KEY,
-                            exhausted
-                                    ? Problem.error(
-                                            problems
-                                                    + "; tunnels cannot leave the site until another uplink is available or the data budget resets",
-                                            "increase the budget in selvedge.node.uplinks")
-                                    : Problem.error(
-                                            problems + "; falling back to the host's own routes",
-                                            "check selvedge.node.uplinks"));
-            return;
-        }
-        saveChoice(chosen);
-        if (problems.isEmpty()) {
-            statusRegistry.problems().clear(FAULT_KEY);
-        } else {
-            var suffix =
-                    areConnectorsUnhealthy() ? ", but no connector responds on that uplink" : "";
-            statusRegistry
-                    .problems()
-                    .set(
-                            FAULT_KEY,
-                            Problem.warning(
-                                    "%s; tunnels use %s%s"
-                                            .formatted(problems, chosen.device(), suffix)));
-        }
+  private void publishStatus(@Nullable Uplink chosen, boolean exhausted) {
+    var states = new ArrayList<UplinkInterfaceState>();
+    for (var named : settings.configured()) {
+      var device = named.device();
+      boolean active = chosen != null && chosen.device().equals(device);
+      IpAddress address =
+          Stream.concat(Stream.ofNullable(chosen), present.stream())
+              .filter(each -> each.device().equals(device))
+              .map(Uplink::address)
+              .findFirst()
+              .orElse(null);
+      var waiting =
+          states.stream().anyMatch(each -> each.use() == Status.ACTIVE)
+              ? Status.STANDBY
+              : Status.FAILING;
+      var use =
+          active
+              ? Status.ACTIVE
+              : isExhausted(device) ? Status.EXHAUSTED : address == null ? Status.DOWN : waiting;
+      var meter = meters.get(device);
+      states.add(
+          new UplinkInterfaceState(
+              device, use, address, named.budget(), meter == null ? null : meter.usage()));
     }
+    statusRegistry.publish(states);
+    var problems =
+        states.stream()
+            .filter(each -> each.use() != Status.ACTIVE && each.use() != Status.STANDBY)
+            .map(each -> each.device() + " is " + EnumNames.lower(each.use()))
+            .collect(Collectors.joining(", "));
+    if (chosen == null) {
+      statusRegistry
+          .problems()
+          .set(
+              FAULT_KEY,
+              exhausted
+                  ? Problem.error(
+                      problems
+                          + "; tunnels cannot leave the site until another uplink is available or"
+                          + " the data budget resets",
+                      "increase the budget in selvedge.node.uplinks")
+                  : Problem.error(
+                      problems + "; falling back to the host's own routes",
+                      "check selvedge.node.uplinks"));
+      return;
+    }
+    saveChoice(chosen);
+    if (problems.isEmpty()) {
+      statusRegistry.problems().clear(FAULT_KEY);
+    } else {
+      var suffix = areConnectorsUnhealthy() ? ", but no connector responds on that uplink" : "";
+      statusRegistry
+          .problems()
+          .set(
+              FAULT_KEY,
+              Problem.warning("%s; tunnels use %s%s".formatted(problems, chosen.device(), suffix)));
+    }
+  }
 
-    private void saveChoice(Uplink chosen) {
-        try {
-            if (!chosen.ipRouteArgs().equals(savedChoice)) {
-                AtomicFile.write(choiceFile, chosen.ipRouteArgs());
-                savedChoice = chosen.ipRouteArgs();
-            }
-        } catch (IOException unwritable) {
-            // Without the saved choice, a restarted node selects an uplink again.
-        }
+  private void saveChoice(Uplink chosen) {
+    try {
+      if (!chosen.ipRouteArgs().equals(savedChoice)) {
+        AtomicFile.write(choiceFile, chosen.ipRouteArgs());
+        savedChoice = chosen.ipRouteArgs();
+      }
+    } catch (IOException unwritable) {
+      // Without the saved choice, a restarted node selects an uplink again.
     }
+  }
 
-    @Override
-    public synchronized void close() {
-        ikeProbers.values().forEach(IkeProber::close);
-    }
+  @Override
+  public synchronized void close() {
+    ikeProbers.values().forEach(IkeProber::close);
+  }
 }

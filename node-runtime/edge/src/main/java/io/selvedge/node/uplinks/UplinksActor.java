@@ -18,49 +18,45 @@ import org.jspecify.annotations.Nullable;
  * the node's core logic when the selected uplink changes.
  */
 public final class UplinksActor {
-    private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
 
-    /** The timer message that triggers the next round of uplink selection. */
-    public record Tick() {}
+  /** The timer message that triggers the next round of uplink selection. */
+  public record Tick() {}
 
-    private UplinksActor() {}
+  private UplinksActor() {}
 
-    public static Behavior<Tick> create(UplinkController controller, Consumer<NodeInput> core) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> {
-                    var ticker =
-                            new AdaptiveTicker<>(
-                                    context,
-                                    timers,
-                                    new Tick(),
-                                    ROUND_INTERVAL,
-                                    AddressScanSchedule.INTERVAL);
-                    controller.onChange(ticker::wake);
-                    return running(null, ticker, controller, core);
-                }));
-    }
+  public static Behavior<Tick> create(UplinkController controller, Consumer<NodeInput> core) {
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          var ticker =
+              new AdaptiveTicker<>(
+                  context, timers, new Tick(), ROUND_INTERVAL, AddressScanSchedule.INTERVAL);
+          controller.onChange(ticker::wake);
+          return running(null, ticker, controller, core);
+        }));
+  }
 
-    private static Behavior<Tick> running(
-            @Nullable UplinkChoice lastChoice,
-            AdaptiveTicker<Tick> ticker,
-            UplinkController controller,
-            Consumer<NodeInput> core) {
-        return Behaviors.receive(Tick.class)
-                .onAnyMessage(_ -> {
-                    var choice = controller.next();
-                    ticker.endTick(controller.isIdle());
-                    if (choice.equals(lastChoice)) {
-                        return Behaviors.same();
-                    }
-                    core.accept(new NodeInput.UplinkChanged(choice));
-                    return running(choice, ticker, controller, core);
-                })
-                .onSignal(
-                        PostStop.class,
-                        _ -> {
-                            controller.close();
-                            return Behaviors.same();
-                        })
-                .build();
-    }
+  private static Behavior<Tick> running(
+      @Nullable UplinkChoice lastChoice,
+      AdaptiveTicker<Tick> ticker,
+      UplinkController controller,
+      Consumer<NodeInput> core) {
+    return Behaviors.receive(Tick.class)
+        .onAnyMessage(_ -> {
+          var choice = controller.next();
+          ticker.endTick(controller.isIdle());
+          if (choice.equals(lastChoice)) {
+            return Behaviors.same();
+          }
+          core.accept(new NodeInput.UplinkChanged(choice));
+          return running(choice, ticker, controller, core);
+        })
+        .onSignal(
+            PostStop.class,
+            _ -> {
+              controller.close();
+              return Behaviors.same();
+            })
+        .build();
+  }
 }

@@ -15,25 +15,24 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class PeerRecoveryListenerTest {
-    private static final Subject PEER = new Subject("beijing", "edge2");
+  private static final Subject PEER = new Subject("beijing", "edge2");
 
-    private final List<Set<Subject>> notifications = new ArrayList<>();
-    private final PeerRecoveryListener listener = new PeerRecoveryListener(notifications::add);
+  private final List<Set<Subject>> notifications = new ArrayList<>();
+  private final PeerRecoveryListener listener = new PeerRecoveryListener(notifications::add);
 
-    @Test
-    void notifiesOnceWhenDownPeerRecovers() {
-        probe(PathHealth.UNKNOWN, PathHealth.HEALTHY, PathHealth.DOWN, PathHealth.UNKNOWN);
-        assertThat(notifications).isEmpty();
+  @Test
+  void notifiesOnceWhenDownPeerRecovers() {
+    probe(PathHealth.UNKNOWN, PathHealth.HEALTHY, PathHealth.DOWN, PathHealth.UNKNOWN);
+    assertThat(notifications).isEmpty();
 
-        probe(PathHealth.DEGRADED, PathHealth.HEALTHY);
-        assertThat(notifications).containsExactly(Set.of(PEER));
+    probe(PathHealth.DEGRADED, PathHealth.HEALTHY);
+    assertThat(notifications).containsExactly(Set.of(PEER));
+  }
+
+  private void probe(PathHealth... results) {
+    for (var health : results) {
+      listener.accept(
+          new NodeInput.PeersProbed(Map.of(PEER, new PeerHealthFlapDamper.ProbeResult(health, 0))));
     }
-
-    private void probe(PathHealth... results) {
-        for (var health : results) {
-            listener.accept(
-                    new NodeInput.PeersProbed(
-                            Map.of(PEER, new PeerHealthFlapDamper.ProbeResult(health, 0))));
-        }
-    }
+  }
 }

@@ -32,96 +32,91 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FlightRecordWriterTest {
-    private final AtomicLong now = new AtomicLong();
-    private final FlightRecorder recorder = new FlightRecorder(now::get);
+  private final AtomicLong now = new AtomicLong();
+  private final FlightRecorder recorder = new FlightRecorder(now::get);
 
-    @Test
-    void savesEventsBeforeFailureAndMergesPeerEventsLater(@TempDir Path data) throws IOException {
-        var answer = new AtomicReference<>("");
-        var directory = Files.createDirectories(data.resolve(FlightRecordWriter.DIRECTORY));
-        for (int i = 0; i < FlightRecordWriter.FILES_MAX; i++) {
-            Files.createFile(directory.resolve("20200101T0000%02d-edge9.txt".formatted(i)));
-        }
-        recorder.onFailure(
-                new FlightRecordWriter(
-                                "edge1",
-                                data,
-                                recorder,
-                                _ -> CompletableFuture.completedStage(answer.get()),
-                                Duration.ofMillis(50))
-                        ::failed);
-        recorder.observe(new PeerHealth("edge2", PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
-        now.set(5_000);
-        recorder.observe(new PeerHealth("edge2", PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
-        IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
-        Callable<String> newest =
-                () -> {
-                    try (var files = Files.list(directory)) {
-                        return Files.readString(
-                                files.filter(file -> file.toString().endsWith(".txt"))
-                                        .max(Comparator.naturalOrder())
-                                        .orElseThrow());
-                    }
-                };
-
-        await().until(
-                        newest,
-                        text ->
-                                text.contains(
-                                        "edge2 are missing because it could not be queried yet"));
-        answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
-        var text = await().until(newest, content -> content.contains("path:"));
-
-        assertThat(text)
-                .containsSubsequence(
-                        "edge1  probes: healthy",
-                        "edge2  path:  [2Jnone",
-                        "edge1  probes: down",
-                        "try 999")
-                .doesNotContain("try 500", "no line", "queried yet");
-        assertThat(directory.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
+  @Test
+  void savesEventsBeforeFailureAndMergesPeerEventsLater(@TempDir Path data) throws IOException {
+    var answer = new AtomicReference<>("");
+    var directory = Files.createDirectories(data.resolve(FlightRecordWriter.DIRECTORY));
+    for (int i = 0; i < FlightRecordWriter.FILES_MAX; i++) {
+      Files.createFile(directory.resolve("20200101T0000%02d-edge9.txt".formatted(i)));
     }
+    recorder.onFailure(
+        new FlightRecordWriter(
+                "edge1",
+                data,
+                recorder,
+                _ -> CompletableFuture.completedStage(answer.get()),
+                Duration.ofMillis(50))
+            ::failed);
+    recorder.observe(new PeerHealth("edge2", PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
+    now.set(5_000);
+    recorder.observe(new PeerHealth("edge2", PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
+    IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
+    Callable<String> newest =
+        () -> {
+          try (var files = Files.list(directory)) {
+            return Files.readString(
+                files
+                    .filter(file -> file.toString().endsWith(".txt"))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow());
+          }
+        };
 
-    @Test
-    void writesNoRecordWhenPeerWasRemovedFromPlan(@TempDir Path data) {
-        var writer =
-                new FlightRecordWriter(
-                        "edge1",
-                        data,
-                        recorder,
-                        _ -> CompletableFuture.completedStage("0 path: none"),
-                        Duration.ofMillis(50));
-        failTunnel("removed");
-        recorder.observe(
-                withoutPeers(),
-                new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>()),
-                Map.of());
-        failTunnel("fallen");
+    await()
+        .until(
+            newest, text -> text.contains("edge2 are missing because it could not be queried yet"));
+    answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
+    var text = await().until(newest, content -> content.contains("path:"));
 
-        writer.failed("removed");
-        writer.failed("fallen");
+    assertThat(text)
+        .containsSubsequence(
+            "edge1  probes: healthy", "edge2  path:  [2Jnone", "edge1  probes: down", "try 999")
+        .doesNotContain("try 500", "no line", "queried yet");
+    assertThat(directory.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
+  }
 
-        var directory = data.resolve(FlightRecordWriter.DIRECTORY).toFile();
-        await().during(Duration.ofMillis(300))
-                .untilAsserted(() ->
-                        assertThat(directory.list()).singleElement(STRING).endsWith("-fallen.txt"));
-    }
+  @Test
+  void writesNoRecordWhenPeerWasRemovedFromPlan(@TempDir Path data) {
+    var writer =
+        new FlightRecordWriter(
+            "edge1",
+            data,
+            recorder,
+            _ -> CompletableFuture.completedStage("0 path: none"),
+            Duration.ofMillis(50));
+    failTunnel("removed");
+    recorder.observe(
+        withoutPeers(), new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>()), Map.of());
+    failTunnel("fallen");
 
-    private void failTunnel(String peer) {
-        recorder.observe(new PeerHealth(peer, PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
-        recorder.observe(new PeerHealth(peer, PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
-    }
+    writer.failed("removed");
+    writer.failed("fallen");
 
-    private static Plan withoutPeers() {
-        return new Plan(
-                new Subject("beijing", "edge1"),
-                null,
-                new TreeMap<>(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                new TreeMap<>(),
-                CloudAccessPlan.NONE);
-    }
+    var directory = data.resolve(FlightRecordWriter.DIRECTORY).toFile();
+    await()
+        .during(Duration.ofMillis(300))
+        .untilAsserted(
+            () -> assertThat(directory.list()).singleElement(STRING).endsWith("-fallen.txt"));
+  }
+
+  private void failTunnel(String peer) {
+    recorder.observe(new PeerHealth(peer, PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
+    recorder.observe(new PeerHealth(peer, PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
+  }
+
+  private static Plan withoutPeers() {
+    return new Plan(
+        new Subject("beijing", "edge1"),
+        null,
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        CloudAccessPlan.NONE);
+  }
 }

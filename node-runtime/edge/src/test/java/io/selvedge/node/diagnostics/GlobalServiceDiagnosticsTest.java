@@ -35,123 +35,124 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the service controller with global Services, and checks its rules and explanations. */
 class GlobalServiceDiagnosticsTest {
-    private static final ServiceFrontend.MatchKey DERIVED =
-            new ServiceFrontend.MatchKey(
-                    ServiceFrontend.Kind.CLUSTER_IP,
-                    IpAddress.parse("10.96.0.9"),
-                    ServiceFrontend.Protocol.TCP,
-                    80);
+  private static final ServiceFrontend.MatchKey DERIVED =
+      new ServiceFrontend.MatchKey(
+          ServiceFrontend.Kind.CLUSTER_IP,
+          IpAddress.parse("10.96.0.9"),
+          ServiceFrontend.Protocol.TCP,
+          80);
 
-    private final GlobalServiceFixture set = new GlobalServiceFixture();
-    private final MemoryServiceTable table = new MemoryServiceTable();
-    private final StatusRegistry status = new StatusRegistry();
-    private final List<NodeInput> published = new ArrayList<>();
-    private final ServiceController controller =
-            new ServiceController(
-                    new ServiceController.Dependencies(
-                            true,
-                            table,
-                            new DriverOperationCounter(),
-                            status,
-                            published::add,
-                            _ -> {},
-                            InstantSource.system(),
-                            () -> 0));
+  private final GlobalServiceFixture set = new GlobalServiceFixture();
+  private final MemoryServiceTable table = new MemoryServiceTable();
+  private final StatusRegistry status = new StatusRegistry();
+  private final List<NodeInput> published = new ArrayList<>();
+  private final ServiceController controller =
+      new ServiceController(
+          new ServiceController.Dependencies(
+              true,
+              table,
+              new DriverOperationCounter(),
+              status,
+              published::add,
+              _ -> {},
+              InstantSource.system(),
+              () -> 0));
 
-    @Test
-    void failsOverAndExplainsChoice() {
-        set.put(service("shop", DerivedServiceNames.nearest("till"), "10.96.0.9"));
-        List.of(SHANGHAI, SUZHOU).forEach(each -> set.export(each, till(pod(each, EDGE))));
-        reconcile(EDGE);
-        assertThat(table.backends(DERIVED)).hasToString("[10.101.1.7:8080]");
+  @Test
+  void failsOverAndExplainsChoice() {
+    set.put(service("shop", DerivedServiceNames.nearest("till"), "10.96.0.9"));
+    List.of(SHANGHAI, SUZHOU).forEach(each -> set.export(each, till(pod(each, EDGE))));
+    reconcile(EDGE);
+    assertThat(table.backends(DERIVED)).hasToString("[10.101.1.7:8080]");
 
-        set.down(SHANGHAI);
-        reconcile(EDGE);
-        assertThat(table.backends(DERIVED)).hasToString("[10.102.1.7:8080]");
-        assertThat(explanation())
-                .contains(
-                        "at=till.shop.svc.global at 10.96.0.9:80/TCP, external=false, rule=cluster-region",
-                        "cluster=suzhou, address=10.102.1.7:8080, verdict=chosen",
-                        "cluster=shanghai, address=10.101.1.7:8080, verdict=down",
-                        "the service exists only in other clusters");
-    }
+    set.down(SHANGHAI);
+    reconcile(EDGE);
+    assertThat(table.backends(DERIVED)).hasToString("[10.102.1.7:8080]");
+    assertThat(explanation())
+        .contains(
+            "at=till.shop.svc.global at 10.96.0.9:80/TCP, external=false, rule=cluster-region",
+            "cluster=suzhou, address=10.102.1.7:8080, verdict=chosen",
+            "cluster=shanghai, address=10.101.1.7:8080, verdict=down",
+            "the service exists only in other clusters");
+  }
 
-    @Test
-    void explainsHeadlessServiceOnNodeWithoutLocalServices() {
-        List.of(SHANGHAI, SUZHOU).forEach(each -> set.export(each, headless(pod(each, EDGE))));
-        reconcile(EDGE);
+  @Test
+  void explainsHeadlessServiceOnNodeWithoutLocalServices() {
+    List.of(SHANGHAI, SUZHOU).forEach(each -> set.export(each, headless(pod(each, EDGE))));
+    reconcile(EDGE);
 
-        assertThat(explanation())
-                .contains(
-                        "verdict=chosen, why=in cluster shanghai, which is in the same zone",
-                        "verdict=not-nearest, why=a nearer cluster");
-    }
+    assertThat(explanation())
+        .contains(
+            "verdict=chosen, why=in cluster shanghai, which is in the same zone",
+            "verdict=not-nearest, why=a nearer cluster");
+  }
 
-    @Test
-    void servesAndExplainsClusterSetIp() {
-        set.export(SHANGHAI, ClusterSetFixture.exported(till(pod(SHANGHAI, EDGE)), 1));
-        set.put(ClusterSetFixture.exported(headless(pod(BEIJING, EDGE)), 2));
-        reconcile(EDGE);
-        assertThat(explanation()).contains("has no ClusterSet IP");
+  @Test
+  void servesAndExplainsClusterSetIp() {
+    set.export(SHANGHAI, ClusterSetFixture.exported(till(pod(SHANGHAI, EDGE)), 1));
+    set.put(ClusterSetFixture.exported(headless(pod(BEIJING, EDGE)), 2));
+    reconcile(EDGE);
+    assertThat(explanation()).contains("has no ClusterSet IP");
 
-        set.put(service("shop", DerivedServiceNames.clusterSet("till"), "10.96.0.9"));
-        reconcile(EDGE);
-        assertThat(table.backends(DERIVED)).hasToString("[10.100.1.7:8080, 10.101.1.7:8080]");
-        assertThat(explanation())
-                .contains(
-                        "at=till.shop.svc.clusterset.local at 10.96.0.9:80/TCP, external=false, rule=cluster-set",
-                        "the oldest ServiceExport, which is in cluster shanghai",
-                        "TypeConflict: ")
-                .doesNotContain("svc.global", "has no ClusterSet IP");
-        assertThat(Json.toTree(ServiceImportDiagnostics.list(status.serviceState().inputs())))
-                .hasToString(
-                        "{serviceimports=[{name=shop/till, type=ClusterSetIP, ips=[10.96.0.9], ports=[80/TCP],"
-                                + " clusters=[shanghai, beijing], conflicts=[TypeConflict]}]}");
+    set.put(service("shop", DerivedServiceNames.clusterSet("till"), "10.96.0.9"));
+    reconcile(EDGE);
+    assertThat(table.backends(DERIVED)).hasToString("[10.100.1.7:8080, 10.101.1.7:8080]");
+    assertThat(explanation())
+        .contains(
+            "at=till.shop.svc.clusterset.local at 10.96.0.9:80/TCP, external=false,"
+                + " rule=cluster-set",
+            "the oldest ServiceExport, which is in cluster shanghai",
+            "TypeConflict: ")
+        .doesNotContain("svc.global", "has no ClusterSet IP");
+    assertThat(Json.toTree(ServiceImportDiagnostics.list(status.serviceState().inputs())))
+        .hasToString(
+            "{serviceimports=[{name=shop/till, type=ClusterSetIP, ips=[10.96.0.9], ports=[80/TCP],"
+                + " clusters=[shanghai, beijing], conflicts=[TypeConflict]}]}");
 
-        set.down(SHANGHAI);
-        reconcile(EDGE);
-        assertThat(table.backends(DERIVED)).hasToString("[10.100.1.7:8080]");
-    }
+    set.down(SHANGHAI);
+    reconcile(EDGE);
+    assertThat(table.backends(DERIVED)).hasToString("[10.100.1.7:8080]");
+  }
 
-    @Test
-    void explainsServiceExportInForbiddenNamespace() {
-        set.put(ClusterSetFixture.exported(service("kube-system", "till", "10.96.0.5"), 1));
-        reconcile(EDGE);
+  @Test
+  void explainsServiceExportInForbiddenNamespace() {
+    set.put(ClusterSetFixture.exported(service("kube-system", "till", "10.96.0.5"), 1));
+    reconcile(EDGE);
 
-        assertThat(explanation()).contains("the ServiceExport has no effect", "may not export");
-    }
+    assertThat(explanation()).contains("the ServiceExport has no effect", "may not export");
+  }
 
-    @Test
-    void connectorPublishesExportsOnce() {
-        set.put(till(pod(BEIJING, EDGE)));
-        reconcile(CONNECTOR);
-        reconcile(CONNECTOR);
+  @Test
+  void connectorPublishesExportsOnce() {
+    set.put(till(pod(BEIJING, EDGE)));
+    reconcile(CONNECTOR);
+    reconcile(CONNECTOR);
 
-        assertThat(published)
-                .singleElement()
-                .isInstanceOfSatisfying(
-                        NodeInput.LocalExportsChanged.class,
-                        change -> {
-                            var expected = ExportedService.of(till(), List.of(pod(BEIJING, EDGE)));
-                            assertThat(change.parts().partNames()).containsExactly(TILL);
-                            assertThat(change.parts().part(TILL)).isEqualTo(expected.spec());
-                        });
-    }
+    assertThat(published)
+        .singleElement()
+        .isInstanceOfSatisfying(
+            NodeInput.LocalExportsChanged.class,
+            change -> {
+              var expected = ExportedService.of(till(), List.of(pod(BEIJING, EDGE)));
+              assertThat(change.parts().partNames()).containsExactly(TILL);
+              assertThat(change.parts().part(TILL)).isEqualTo(expected.spec());
+            });
+  }
 
-    private void reconcile(int node) {
-        controller.update(
-                new NodeEffect.UpdateServices(
-                        set.services, set.view, set.snapshot(node).plan(), Map.of(), set.exports));
-        controller.reconcile();
-    }
+  private void reconcile(int node) {
+    controller.update(
+        new NodeEffect.UpdateServices(
+            set.services, set.view, set.snapshot(node).plan(), Map.of(), set.exports));
+    controller.reconcile();
+  }
 
-    private String explanation() {
-        return String.valueOf(
-                Json.toTree(
-                        ServiceDiagnostics.local(
-                                status,
-                                set.view,
-                                "edge1",
-                                ServiceDiagnostics.findService(status.serviceState(), "till"))));
-    }
+  private String explanation() {
+    return String.valueOf(
+        Json.toTree(
+            ServiceDiagnostics.local(
+                status,
+                set.view,
+                "edge1",
+                ServiceDiagnostics.findService(status.serviceState(), "till"))));
+  }
 }

@@ -22,107 +22,106 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 class NodeStatisticsExchangeTest {
-    private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 2);
-    private final Map<IpAddress, NodeStatisticsExchange> nodes = new ConcurrentHashMap<>();
-    private final List<Bytes> sentByEdge = new CopyOnWriteArrayList<>();
-    private final StatusRegistry edgeStatus = new StatusRegistry();
-    private final NodeStatisticsExchange cloud = node(0, new StatusRegistry());
-    private final NodeStatisticsExchange edge = node(1, edgeStatus);
+  private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 2);
+  private final Map<IpAddress, NodeStatisticsExchange> nodes = new ConcurrentHashMap<>();
+  private final List<Bytes> sentByEdge = new CopyOnWriteArrayList<>();
+  private final StatusRegistry edgeStatus = new StatusRegistry();
+  private final NodeStatisticsExchange cloud = node(0, new StatusRegistry());
+  private final NodeStatisticsExchange edge = node(1, edgeStatus);
 
-    @Test
-    void healthyEdgeSendsOneSmallDatagramHoweverOftenTheConsoleReads() {
-        await().until(() -> statistics().measuredAt() != null);
-        assertThat(cloud.refresh(fabric.address(1))).isFalse();
+  @Test
+  void healthyEdgeSendsOneSmallDatagramHoweverOftenTheConsoleReads() {
+    await().until(() -> statistics().measuredAt() != null);
+    assertThat(cloud.refresh(fabric.address(1))).isFalse();
 
-        assertThat(statistics().measured().version()).isNotEmpty();
-        assertThat(sentByEdge).singleElement().matches(datagram -> datagram.size() < 300);
-    }
+    assertThat(statistics().measured().version()).isNotEmpty();
+    assertThat(sentByEdge).singleElement().matches(datagram -> datagram.size() < 300);
+  }
 
-    @Test
-    void sendsTheWholeFixAndNoDropsFromBeforeItsStart() {
-        var fix = "run 'nft insert rule %s'".formatted("x".repeat(300));
-        edgeStatus.problems().set("firewall", Problem.error("packets are dropped", fix));
-        edgeStatus.setPolicyDrops(() -> Map.of("ingress", 70L));
+  @Test
+  void sendsTheWholeFixAndNoDropsFromBeforeItsStart() {
+    var fix = "run 'nft insert rule %s'".formatted("x".repeat(300));
+    edgeStatus.problems().set("firewall", Problem.error("packets are dropped", fix));
+    edgeStatus.setPolicyDrops(() -> Map.of("ingress", 70L));
 
-        await().until(() -> statistics().measuredAt() != null);
+    await().until(() -> statistics().measuredAt() != null);
 
-        assertThat(statistics().measured().problems()).map(Problem::fix).containsExactly(fix);
-        assertThat(statistics().measured().policyDrops()).isZero();
-    }
+    assertThat(statistics().measured().problems()).map(Problem::fix).containsExactly(fix);
+    assertThat(statistics().measured().policyDrops()).isZero();
+  }
 
-    @Test
-    void answersNoOtherEdge() {
-        node(2, new StatusRegistry()).refresh(fabric.address(1));
+  @Test
+  void answersNoOtherEdge() {
+    node(2, new StatusRegistry()).refresh(fabric.address(1));
 
-        await().during(Duration.ofMillis(500)).until(sentByEdge::isEmpty);
-    }
+    await().during(Duration.ofMillis(500)).until(sentByEdge::isEmpty);
+  }
 
-    @Test
-    void ignoresUnrequestedAndMalformedRepliesAndLeavesReportsAlone() {
-        cloud.sendWith((_, _) -> {});
-        assertThat(cloud.accept(fabric.address(1), bytes("{\"version\": \"9\"}"))).isTrue();
-        cloud.refresh(fabric.address(1));
-        assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": ["))).isTrue();
+  @Test
+  void ignoresUnrequestedAndMalformedRepliesAndLeavesReportsAlone() {
+    cloud.sendWith((_, _) -> {});
+    assertThat(cloud.accept(fabric.address(1), bytes("{\"version\": \"9\"}"))).isTrue();
+    cloud.refresh(fabric.address(1));
+    assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": ["))).isTrue();
 
-        assertThat(statistics().measuredAt()).isNull();
-        assertThat(
-                        edge.accept(
-                                fabric.address(0),
-                                SignedEnvelope.sign(
-                                        SignedEnvelope.Kind.REPORTS, fabric.signer(0), bytes("?"))))
-                .isFalse();
-    }
+    assertThat(statistics().measuredAt()).isNull();
+    assertThat(
+            edge.accept(
+                fabric.address(0),
+                SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(0), bytes("?"))))
+        .isFalse();
+  }
 
-    @Test
-    void countsOnlyTunnelDevices() {
-        assertThat(
-                        NodeStatisticsExchange.tunnelBytes(
-                                """
-                                Inter-|   Receive
-                                  eth0: 900 9 0 0 0 0 0 0 900 9 0 0 0 0 0 0
-                                ipsec0:12345678 9 0 0 0 0 0 0 20 9 0 0 0 0 0 0
-                                ipsec1: 1 9 0 0 0 0 0 0 300 9 0 0 0 0 0 0
-                                ipsec-forward: 7 9 0 0 0 0 0 0 7 9 0 0 0 0 0 0
-                                """))
-                .isEqualTo(12_345_999);
-    }
+  @Test
+  void countsOnlyTunnelDevices() {
+    assertThat(
+            NodeStatisticsExchange.tunnelBytes(
+                """
+                Inter-|   Receive
+                  eth0: 900 9 0 0 0 0 0 0 900 9 0 0 0 0 0 0
+                ipsec0:12345678 9 0 0 0 0 0 0 20 9 0 0 0 0 0 0
+                ipsec1: 1 9 0 0 0 0 0 0 300 9 0 0 0 0 0 0
+                ipsec-forward: 7 9 0 0 0 0 0 0 7 9 0 0 0 0 0 0
+                """))
+        .isEqualTo(12_345_999);
+  }
 
-    @Test
-    void sumsRecentGrowthAcrossResetOfTheCounter() {
-        var sum = new RecentSum(Duration.ofMinutes(10));
-        sum.add(500, 0);
-        sum.add(510, 60_000);
-        sum.add(0, 120_000);
-        sum.add(3, 300_000);
-        assertThat(sum.sum()).isEqualTo(13);
+  @Test
+  void sumsRecentGrowthAcrossResetOfTheCounter() {
+    var sum = new RecentSum(Duration.ofMinutes(10));
+    sum.add(500, 0);
+    sum.add(510, 60_000);
+    sum.add(0, 120_000);
+    sum.add(3, 300_000);
+    assertThat(sum.sum()).isEqualTo(13);
 
-        sum.add(3, 720_000);
-        assertThat(sum.sum()).isEqualTo(3);
-    }
+    sum.add(3, 720_000);
+    assertThat(sum.sum()).isEqualTo(3);
+  }
 
-    private NodeStatistics statistics() {
-        return Objects.requireNonNull(cloud.all(fabric.view()).nodes().get("node1"));
-    }
+  private NodeStatistics statistics() {
+    return Objects.requireNonNull(cloud.all(fabric.view()).nodes().get("node1"));
+  }
 
-    private static Bytes bytes(String text) {
-        return Bytes.of(text.getBytes(UTF_8));
-    }
+  private static Bytes bytes(String text) {
+    return Bytes.of(text.getBytes(UTF_8));
+  }
 
-    private NodeStatisticsExchange node(int node, StatusRegistry status) {
-        var plan = fabric.plan(node);
-        status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
-        status.publish(new StatusRegistry.LastReconcileResult(plan, true));
-        var exchange = new NodeStatisticsExchange(status);
-        exchange.sendWith((to, datagram) -> {
-            if (node == 1) {
-                sentByEdge.add(datagram);
-            }
-            var receiver = nodes.get(to);
-            if (receiver != null) {
-                receiver.accept(fabric.address(node), datagram);
-            }
-        });
-        nodes.put(fabric.address(node), exchange);
-        return exchange;
-    }
+  private NodeStatisticsExchange node(int node, StatusRegistry status) {
+    var plan = fabric.plan(node);
+    status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
+    status.publish(new StatusRegistry.LastReconcileResult(plan, true));
+    var exchange = new NodeStatisticsExchange(status);
+    exchange.sendWith((to, datagram) -> {
+      if (node == 1) {
+        sentByEdge.add(datagram);
+      }
+      var receiver = nodes.get(to);
+      if (receiver != null) {
+        receiver.accept(fabric.address(node), datagram);
+      }
+    });
+    nodes.put(fabric.address(node), exchange);
+    return exchange;
+  }
 }

@@ -15,21 +15,21 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the status that the node agent returns on its socket. */
 class NodeStatusBuilderTest {
-    private final StatusRegistry statusRegistry = new StatusRegistry();
-    private final NodeStatusBuilder status =
-            new NodeStatusBuilder(
-                    "node1",
-                    statusRegistry,
-                    new DriverOperationCounter(),
-                    () -> Duration.ZERO,
-                    () -> null,
-                    () -> new EspSelection(EspBackend.AUTO, null),
-                    () -> Map.of("pair_dropped", new NftCounter(3, 180)));
+  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final NodeStatusBuilder status =
+      new NodeStatusBuilder(
+          "node1",
+          statusRegistry,
+          new DriverOperationCounter(),
+          () -> Duration.ZERO,
+          () -> null,
+          () -> new EspSelection(EspBackend.AUTO, null),
+          () -> Map.of("pair_dropped", new NftCounter(3, 180)));
 
-    @Test
-    void reportsFilterDropsOnlyAfterHostWasObserved() {
-        assertThat(status.json()).contains("\"drops\":null");
-        statusRegistry.publish(new StatusRegistry.LastReconcileResult(null, false));
-        assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
-    }
+  @Test
+  void reportsFilterDropsOnlyAfterHostWasObserved() {
+    assertThat(status.json()).contains("\"drops\":null");
+    statusRegistry.publish(new StatusRegistry.LastReconcileResult(null, false));
+    assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
+  }
 }

@@ -14,21 +14,20 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the check of the path from a connector to the API servers. */
 class ApiServerCheckTest {
-    private static final IpAddress SERVER = IpAddress.parse("127.0.0.1");
-    private static final List<IpAddress> GATEWAYS = List.of(IpAddress.parse("10.244.0.1"));
+  private static final IpAddress SERVER = IpAddress.parse("127.0.0.1");
+  private static final List<IpAddress> GATEWAYS = List.of(IpAddress.parse("10.244.0.1"));
 
-    @Test
-    void warnsOnlyAboutUnreachableServerOfRelayedFamily() throws IOException {
-        int port;
-        try (var server =
-                new ServerSocket(0, 1, InetAddress.getByAddress(SERVER.bytes().toArray()))) {
-            port = server.getLocalPort();
-            assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS)).isNull();
-        }
-        assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS))
-                .asString()
-                .contains("127.0.0.1 port " + port, "kubernetes.default");
-        assertThat(ApiServerCheck.check(Map.of(SERVER, port), List.of(IpAddress.parse("fd44::1"))))
-                .isNull();
+  @Test
+  void warnsOnlyAboutUnreachableServerOfRelayedFamily() throws IOException {
+    int port;
+    try (var server = new ServerSocket(0, 1, InetAddress.getByAddress(SERVER.bytes().toArray()))) {
+      port = server.getLocalPort();
+      assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS)).isNull();
     }
+    assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS))
+        .asString()
+        .contains("127.0.0.1 port " + port, "kubernetes.default");
+    assertThat(ApiServerCheck.check(Map.of(SERVER, port), List.of(IpAddress.parse("fd44::1"))))
+        .isNull();
+  }
 }

@@ -23,56 +23,54 @@ import org.junit.jupiter.api.Test;
 /** Tests a cloud agent's verdict for each combination of responding addresses. */
 class CloudToEdgePathCheckTest {
 
-    private final View view = FlannelFabric.view(2);
-    private final Plan planned =
-            new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS).next(view);
-    private final Plan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
-    private final String runningEdge = Fabrics.fabricAddress(3).toString();
+  private final View view = FlannelFabric.view(2);
+  private final Plan planned =
+      new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS).next(view);
+  private final Plan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
+  private final String runningEdge = Fabrics.fabricAddress(3).toString();
 
-    /** Runs the check on a network in which the given addresses respond. */
-    private @Nullable Problem check(Plan plan, String responding) throws IOException {
-        var status = new StatusRegistry();
-        status.publish(new StatusRegistry.ViewAndPlan(view, plan));
-        var pinger = new MemoryPinger();
-        Stream.of(responding.split(" ", -1))
-                .filter(each -> !each.isEmpty())
-                .forEach(each -> pinger.responding().add(IpAddress.parse(each)));
-        return new CloudToEdgePathCheck(pinger, status, () -> 0).run(plan);
-    }
+  /** Runs the check on a network in which the given addresses respond. */
+  private @Nullable Problem check(Plan plan, String responding) throws IOException {
+    var status = new StatusRegistry();
+    status.publish(new StatusRegistry.ViewAndPlan(view, plan));
+    var pinger = new MemoryPinger();
+    Stream.of(responding.split(" ", -1))
+        .filter(each -> !each.isEmpty())
+        .forEach(each -> pinger.responding().add(IpAddress.parse(each)));
+    return new CloudToEdgePathCheck(pinger, status, () -> 0).run(plan);
+  }
 
-    @Test
-    void acceptsEdgesThatAreSwitchedOff() throws IOException {
-        assertThat(check(routed, "")).isNull();
-        assertThat(check(routed, "10.0.3.254")).isNull();
-    }
+  @Test
+  void acceptsEdgesThatAreSwitchedOff() throws IOException {
+    assertThat(check(routed, "")).isNull();
+    assertThat(check(routed, "10.0.3.254")).isNull();
+  }
 
-    @Test
-    void acceptsEdgeThatDoesNotForwardToItsPods() throws IOException {
-        assertThat(check(routed, runningEdge + " 10.0.3.1")).isNull();
-    }
+  @Test
+  void acceptsEdgeThatDoesNotForwardToItsPods() throws IOException {
+    assertThat(check(routed, runningEdge + " 10.0.3.1")).isNull();
+  }
 
-    @Test
-    void reportsRunningEdgeWhosePodNetworkIsUnreachable() throws IOException {
-        assertThat(check(routed, runningEdge)).asString().contains("10.0.3.0/24", "flannel.1");
-    }
+  @Test
+  void reportsRunningEdgeWhosePodNetworkIsUnreachable() throws IOException {
+    assertThat(check(routed, runningEdge)).asString().contains("10.0.3.0/24", "flannel.1");
+  }
 
-    @Test
-    void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
-        var status = new StatusRegistry();
-        status.publish(new StatusRegistry.ViewAndPlan(view, routed));
-        var check = new CloudToEdgePathCheck(new MemoryPinger(), status, () -> 0);
-        var intervals = new ArrayList<Long>();
-        for (int i = 0; i < 4; i++) {
-            assertThat(check.run(routed)).isNull();
-            intervals.add(check.intervalMillis());
-        }
-        assertThat(intervals).containsExactly(0L, 0L, 0L, 10_000L);
+  @Test
+  void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
+    var status = new StatusRegistry();
+    status.publish(new StatusRegistry.ViewAndPlan(view, routed));
+    var check = new CloudToEdgePathCheck(new MemoryPinger(), status, () -> 0);
+    var intervals = new ArrayList<Long>();
+    for (int i = 0; i < 4; i++) {
+      assertThat(check.run(routed)).isNull();
+      intervals.add(check.intervalMillis());
     }
+    assertThat(intervals).containsExactly(0L, 0L, 0L, 10_000L);
+  }
 
-    @Test
-    void reportsMissingNextHop() throws IOException {
-        assertThat(check(planned, "10.0.2.254"))
-                .asString()
-                .contains("no working next hop", "10.0.0.1");
-    }
+  @Test
+  void reportsMissingNextHop() throws IOException {
+    assertThat(check(planned, "10.0.2.254")).asString().contains("no working next hop", "10.0.0.1");
+  }
 }

@@ -13,26 +13,25 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DiagnosisQueueTest {
-    private final BlockingQueue<Runnable> callbacks = new LinkedBlockingQueue<>();
-    private final DiagnosisQueue queue = new DiagnosisQueue(callbacks::add, () -> false, () -> 0);
-    private final List<String> results = new ArrayList<>();
+  private final BlockingQueue<Runnable> callbacks = new LinkedBlockingQueue<>();
+  private final DiagnosisQueue queue = new DiagnosisQueue(callbacks::add, () -> false, () -> 0);
+  private final List<String> results = new ArrayList<>();
 
-    @Test
-    void continuesAfterDiagnosisThrowsError() throws InterruptedException {
-        search(() -> {
-            throw new StackOverflowError("planted");
-        });
-        assertThat(results).isEmpty();
-        search(() -> "a firewall");
-        assertThat(results).containsExactly("a firewall");
-    }
+  @Test
+  void continuesAfterDiagnosisThrowsError() throws InterruptedException {
+    search(() -> {
+      throw new StackOverflowError("planted");
+    });
+    assertThat(results).isEmpty();
+    search(() -> "a firewall");
+    assertThat(results).containsExactly("a firewall");
+  }
 
-    private void search(DiagnosisQueue.Task<String> search) throws InterruptedException {
-        queue.request(true, DiagnosisQueue.NEVER, () -> search, results::add);
-        queue.endRound(1);
-        Objects.requireNonNull(
-                        callbacks.poll(10, TimeUnit.SECONDS),
-                        "the diagnosis did not complete in time")
-                .run();
-    }
+  private void search(DiagnosisQueue.Task<String> search) throws InterruptedException {
+    queue.request(true, DiagnosisQueue.NEVER, () -> search, results::add);
+    queue.endRound(1);
+    Objects.requireNonNull(
+            callbacks.poll(10, TimeUnit.SECONDS), "the diagnosis did not complete in time")
+        .run();
+  }
 }

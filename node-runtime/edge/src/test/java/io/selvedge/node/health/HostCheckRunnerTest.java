@@ -16,99 +16,99 @@ import org.junit.jupiter.api.Test;
 /** Tests when a host check runs and when its result becomes a fault. */
 class HostCheckRunnerTest {
 
-    private final ActiveProblems problems = new ActiveProblems();
-    private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
-    private long now = 1_000_000;
-    private int input;
-    private int runs;
-    private @Nullable Problem result;
-    private boolean failing;
-    private boolean intended;
+  private final ActiveProblems problems = new ActiveProblems();
+  private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
+  private long now = 1_000_000;
+  private int input;
+  private int runs;
+  private @Nullable Problem result;
+  private boolean failing;
+  private boolean intended;
 
-    private final HostCheckRunner runner =
-            new HostCheckRunner(
-                    "part",
-                    new HostCheck() {
-                        @Override
-                        public Object inputs(Plan current) {
-                            return input;
-                        }
+  private final HostCheckRunner runner =
+      new HostCheckRunner(
+          "part",
+          new HostCheck() {
+            @Override
+            public Object inputs(Plan current) {
+              return input;
+            }
 
-                        @Override
-                        public boolean mayBeIntended() {
-                            return intended;
-                        }
+            @Override
+            public boolean mayBeIntended() {
+              return intended;
+            }
 
-                        @Override
-                        public @Nullable Problem run(Plan current) throws IOException {
-                            runs++;
-                            if (failing) {
-                                throw new IOException("timed out");
-                            }
-                            return result;
-                        }
-                    },
-                    problems,
-                    Runnable::run,
-                    () -> now);
+            @Override
+            public @Nullable Problem run(Plan current) throws IOException {
+              runs++;
+              if (failing) {
+                throw new IOException("timed out");
+              }
+              return result;
+            }
+          },
+          problems,
+          Runnable::run,
+          () -> now);
 
-    private void advance(int seconds) {
-        for (int i = 0; i < seconds; i++) {
-            now += 1_000;
-            runner.tick(plan);
-        }
+  private void advance(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      now += 1_000;
+      runner.tick(plan);
     }
+  }
 
-    @Test
-    void runsRarelyWhileIdleAndIsRateLimitedUnderConstantChange() {
-        advance(290);
-        assertThat(runs).isEqualTo(1);
-        for (int i = 0; i < 600; i++) {
-            input++;
-            advance(1);
-        }
-        assertThat(runs).isBetween(60, 75);
+  @Test
+  void runsRarelyWhileIdleAndIsRateLimitedUnderConstantChange() {
+    advance(290);
+    assertThat(runs).isEqualTo(1);
+    for (int i = 0; i < 600; i++) {
+      input++;
+      advance(1);
     }
+    assertThat(runs).isBetween(60, 75);
+  }
 
-    @Test
-    void raisesOnlyConfirmedFaultsAndRetainsThemIfRunFails() {
-        result = Problem.error("blocked");
-        advance(1);
-        result = null;
-        advance(5);
-        assertThat(problems.faults()).as("the fault was seen only once").isEmpty();
+  @Test
+  void raisesOnlyConfirmedFaultsAndRetainsThemIfRunFails() {
+    result = Problem.error("blocked");
+    advance(1);
+    result = null;
+    advance(5);
+    assertThat(problems.faults()).as("the fault was seen only once").isEmpty();
 
-        result = Problem.error("blocked");
-        input++;
-        advance(3);
-        assertThat(problems.faults()).containsEntry("part", "blocked");
-        failing = true;
-        advance(31);
-        assertThat(problems.faults()).containsKey("part");
-        failing = false;
-        result = null;
-        advance(5);
-        assertThat(problems.all()).isEmpty();
-    }
+    result = Problem.error("blocked");
+    input++;
+    advance(3);
+    assertThat(problems.faults()).containsEntry("part", "blocked");
+    failing = true;
+    advance(31);
+    assertThat(problems.faults()).containsKey("part");
+    failing = false;
+    result = null;
+    advance(5);
+    assertThat(problems.all()).isEmpty();
+  }
 
-    @Test
-    void warnsWhileCheckCannotRun() {
-        failing = true;
-        advance(2);
-        assertThat(problems.all()).isEmpty();
-        advance(28);
-        assertThat(problems.get("part-check")).asString().contains("timed out");
-        failing = false;
-        advance(30);
-        assertThat(problems.all()).isEmpty();
-    }
+  @Test
+  void warnsWhileCheckCannotRun() {
+    failing = true;
+    advance(2);
+    assertThat(problems.all()).isEmpty();
+    advance(28);
+    assertThat(problems.get("part-check")).asString().contains("timed out");
+    failing = false;
+    advance(30);
+    assertThat(problems.all()).isEmpty();
+  }
 
-    @Test
-    void explainsHowToAcceptDeliberatePolicy() {
-        intended = true;
-        result = Problem.error("blocked", "run: a; b");
-        advance(4);
-        assertThat(problems.faults().get("part"))
-                .isEqualTo("blocked (if this is intended, add part to disabled-checks); run: a; b");
-    }
+  @Test
+  void explainsHowToAcceptDeliberatePolicy() {
+    intended = true;
+    result = Problem.error("blocked", "run: a; b");
+    advance(4);
+    assertThat(problems.faults().get("part"))
+        .isEqualTo("blocked (if this is intended, add part to disabled-checks); run: a; b");
+  }
 }

@@ -15,25 +15,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a build does not modify a data directory that has another format. */
 class DataFormatVersionCheckTest {
-    @TempDir private Path directory;
+  @TempDir private Path directory;
 
-    @ParameterizedTest
-    @ValueSource(ints = {DataFormatVersionCheck.CURRENT - 1, DataFormatVersionCheck.CURRENT + 1})
-    void rejectsAnotherFormatAndLeavesFileUnchanged(int format) throws IOException {
-        var file = Files.writeString(directory.resolve("format"), format + "\n");
-        assertThatThrownBy(() -> DataFormatVersionCheck.requireSupported(directory))
-                .hasMessageContainingAll(
-                        directory + " has data format " + format,
-                        "run the build that wrote the directory, or move the directory away");
-        assertThat(file).hasContent(Integer.toString(format));
-    }
+  @ParameterizedTest
+  @ValueSource(ints = {DataFormatVersionCheck.CURRENT - 1, DataFormatVersionCheck.CURRENT + 1})
+  void rejectsAnotherFormatAndLeavesFileUnchanged(int format) throws IOException {
+    var file = Files.writeString(directory.resolve("format"), format + "\n");
+    assertThatThrownBy(() -> DataFormatVersionCheck.requireSupported(directory))
+        .hasMessageContainingAll(
+            directory + " has data format " + format,
+            "run the build that wrote the directory, or move the directory away");
+    assertThat(file).hasContent(Integer.toString(format));
+  }
 
-    @Test
-    void treatsMissingOrCorruptFormatFileAsCurrent() throws IOException {
-        DataFormatVersionCheck.requireSupported(directory);
-        Files.writeString(directory.resolve("format"), "q");
-        DataFormatVersionCheck.requireSupported(directory);
-        assertThat(directory.resolve("format"))
-                .hasContent(Integer.toString(DataFormatVersionCheck.CURRENT));
-    }
+  @Test
+  void treatsMissingOrCorruptFormatFileAsCurrent() throws IOException {
+    DataFormatVersionCheck.requireSupported(directory);
+    Files.writeString(directory.resolve("format"), "q");
+    DataFormatVersionCheck.requireSupported(directory);
+    assertThat(directory.resolve("format"))
+        .hasContent(Integer.toString(DataFormatVersionCheck.CURRENT));
+  }
 }

@@ -14,28 +14,25 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("kernel")
 class SysctlBackupNetnsIT {
-    private static final String TIMEOUT = "net.netfilter.nf_conntrack_tcp_timeout_";
+  private static final String TIMEOUT = "net.netfilter.nf_conntrack_tcp_timeout_";
 
-    @Test
-    void restoresConntrackSettingsUnlessAdministratorChangedThem(@TempDir Path data)
-            throws IOException {
-        try (var node = NetworkNamespace.create("sysctls")) {
-            var backup = new SysctlBackup(data);
-            node.exec("sysctl -qw %sestablished=600 %1$sclose_wait=60".formatted(TIMEOUT));
-            node.commands()
-                    .call(() -> {
-                        backup.save("cni0");
-                        ConntrackUsage.tune();
-                        node.exec("sysctl -qw %sclose_wait=7200".formatted(TIMEOUT));
-                        assertThat(node.exec("sysctl -n %sestablished".formatted(TIMEOUT)))
-                                .contains("86400");
-                        backup.restore();
-                        return true;
-                    });
-            assertThat(
-                            node.exec("sysctl -n %sestablished %1$sclose_wait".formatted(TIMEOUT))
-                                    .lines())
-                    .containsExactly("600", "7200");
-        }
+  @Test
+  void restoresConntrackSettingsUnlessAdministratorChangedThem(@TempDir Path data)
+      throws IOException {
+    try (var node = NetworkNamespace.create("sysctls")) {
+      var backup = new SysctlBackup(data);
+      node.exec("sysctl -qw %sestablished=600 %1$sclose_wait=60".formatted(TIMEOUT));
+      node.commands()
+          .call(() -> {
+            backup.save("cni0");
+            ConntrackUsage.tune();
+            node.exec("sysctl -qw %sclose_wait=7200".formatted(TIMEOUT));
+            assertThat(node.exec("sysctl -n %sestablished".formatted(TIMEOUT))).contains("86400");
+            backup.restore();
+            return true;
+          });
+      assertThat(node.exec("sysctl -n %sestablished %1$sclose_wait".formatted(TIMEOUT)).lines())
+          .containsExactly("600", "7200");
     }
+  }
 }

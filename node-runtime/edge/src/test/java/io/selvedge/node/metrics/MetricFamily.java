@@ -7,12 +7,12 @@ import java.util.List;
 
 /** The definition of a {@link Metric}, for the tests of other packages. */
 public record MetricFamily(String name, String type, List<String> labels, String help) {
-    public static List<MetricFamily> all() {
-        return Arrays.stream(Metric.values()).map(MetricFamily::of).toList();
-    }
+  public static List<MetricFamily> all() {
+    return Arrays.stream(Metric.values()).map(MetricFamily::of).toList();
+  }
 
-    private static MetricFamily of(Metric metric) {
-        return new MetricFamily(
-                metric.toString(), metric.type().toString(), metric.labels(), metric.help());
-    }
+  private static MetricFamily of(Metric metric) {
+    return new MetricFamily(
+        metric.toString(), metric.type().toString(), metric.labels(), metric.help());
+  }
 }

@@ -16,34 +16,34 @@ import java.net.Socket;
  * the fuzzer.
  */
 public final class PathParsers {
-    private PathParsers() {}
+  private PathParsers() {}
 
-    public static void stun(byte[] input) {
-        StunMessage.response(input, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
-        StunMessage.read(input, new byte[StunMessage.ID_SIZE], IpAddress.parse("127.0.0.1"));
+  public static void stun(byte[] input) {
+    StunMessage.response(input, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+    StunMessage.read(input, new byte[StunMessage.ID_SIZE], IpAddress.parse("127.0.0.1"));
+  }
+
+  /**
+   * Reads the input as a TCP-encapsulated IKE stream. Always throws, at the latest when the input
+   * ends.
+   */
+  public static void stream(byte[] input) throws IOException {
+    try (var socket =
+        new Socket() {
+          @Override
+          public InputStream getInputStream() {
+            return new ByteArrayInputStream(input);
+          }
+
+          @Override
+          public OutputStream getOutputStream() {
+            return OutputStream.nullOutputStream();
+          }
+        }) {
+      var stream = IkeTcpStream.accepted(socket);
+      while (true) {
+        stream.read();
+      }
     }
-
-    /**
-     * Reads the input as a TCP-encapsulated IKE stream. Always throws, at the latest when the input
-     * ends.
-     */
-    public static void stream(byte[] input) throws IOException {
-        try (var socket =
-                new Socket() {
-                    @Override
-                    public InputStream getInputStream() {
-                        return new ByteArrayInputStream(input);
-                    }
-
-                    @Override
-                    public OutputStream getOutputStream() {
-                        return OutputStream.nullOutputStream();
-                    }
-                }) {
-            var stream = IkeTcpStream.accepted(socket);
-            while (true) {
-                stream.read();
-            }
-        }
-    }
+  }
 }

@@ -47,252 +47,252 @@ import org.junit.jupiter.api.Test;
  * back.
  */
 class PathsActorTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final ActorTestKit kit = ActorTestKit.create();
-    private final SmallFabric fabric = new SmallFabric("127.0.83.0/24", 2);
-    private final Plan plan = fabric.plan(1);
-    private final MemoryIkeNetwork relayNetwork = new MemoryIkeNetwork(InstantSource.system());
-    private final MemoryIkeNetwork directNetwork = new MemoryIkeNetwork(InstantSource.system());
-    private final MemoryIpsec relay = ipsec(relayNetwork, 1);
-    private final MemoryIpsec direct = ipsec(directNetwork, 1);
-    private final MemoryDriver<IpResource> routes = new MemoryDriver<>("ip");
-    private final StatusRegistry statusRegistry = new StatusRegistry();
-    private final DriverOperationCounter ledger = new DriverOperationCounter();
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final SmallFabric fabric = new SmallFabric("127.0.83.0/24", 2);
+  private final Plan plan = fabric.plan(1);
+  private final MemoryIkeNetwork relayNetwork = new MemoryIkeNetwork(InstantSource.system());
+  private final MemoryIkeNetwork directNetwork = new MemoryIkeNetwork(InstantSource.system());
+  private final MemoryIpsec relay = ipsec(relayNetwork, 1);
+  private final MemoryIpsec direct = ipsec(directNetwork, 1);
+  private final MemoryDriver<IpResource> routes = new MemoryDriver<>("ip");
+  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final DriverOperationCounter ledger = new DriverOperationCounter();
 
-    private final AtomicBoolean busy = new AtomicBoolean();
+  private final AtomicBoolean busy = new AtomicBoolean();
 
-    private final List<NodeInput> inputs = new CopyOnWriteArrayList<>();
-    private final List<IpAddress> recheckedAddresses = new CopyOnWriteArrayList<>();
+  private final List<NodeInput> inputs = new CopyOnWriteArrayList<>();
+  private final List<IpAddress> recheckedAddresses = new CopyOnWriteArrayList<>();
 
-    /** The listeners for probe results, keyed by the TOS value of the probes. */
-    private final Map<Integer, IcmpProber.Listener> probeListeners = new ConcurrentHashMap<>();
+  /** The listeners for probe results, keyed by the TOS value of the probes. */
+  private final Map<Integer, IcmpProber.Listener> probeListeners = new ConcurrentHashMap<>();
 
-    private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
+  private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
 
-    @BeforeEach
-    void start() throws IOException {
-        load(relay, plan.relay());
-        load(direct, plan.direct());
-        load(ipsec(relayNetwork, 0), fabric.plan(0).relay());
-        load(ipsec(directNetwork, 2), fabric.plan(2).direct());
-        actor =
-                kit.spawn(
-                        PathsActor.create(
-                                new PathController.Dependencies(
-                                        relay,
-                                        direct,
-                                        null,
-                                        routes,
-                                        ledger,
-                                        statusRegistry.flightRecorder(),
-                                        inputs::add,
-                                        (_, tos, answered) -> {
-                                            probeListeners.put(tos, answered);
-                                            return new FakeProber();
-                                        },
-                                        (_, _, _) -> new FakeProber(),
-                                        _ -> (_, _, _) -> new FakeProber(),
-                                        _ -> new FakeIkeProber(),
-                                        _ -> _ -> {},
-                                        new PodTrafficIdleTracker(MonotonicClock::nowMillis),
-                                        InstantSource.system()),
-                                statusRegistry,
-                                busy::get,
-                                MonotonicClock::nowMillis));
-        actor.tell(new PathsActor.PlanApplied(plan));
-    }
-
-    @AfterEach
-    void shutDown() {
-        kit.shutdownTestKit();
-    }
-
-    @Test
-    void usesRelayUntilDirectPathIsVerified() {
-        establishDirectPath();
-        assertThat(statusRegistry.paths().complete()).isTrue();
-    }
-
-    private void establishDirectPath() {
-        awaitPath(PathType.RELAY);
-        await().atMost(TIMEOUT).until(() -> hasChildSa(direct));
-        assertThat(directRoutes()).isEmpty();
-        deliverProbeReply(IpResource.PROBE_TOS, 2);
-        deliverProbeReply(IpResource.PROBE_TOS, 2);
-        awaitPath(PathType.LAN);
-        assertThat(directRoutes())
-                .containsExactly(
-                        "route 10.244.2.0/24 table 219 dev ipsec1 src 10.244.1.1",
-                        "route 127.0.83.12/32 table 219 dev ipsec1 src 127.0.83.11");
-    }
-
-    @Test
-    void reachesDirectPathOnOverloadedHost() {
-        busy.set(true);
-        establishDirectPath();
-    }
-
-    @Test
-    void fallsBackToRelayAndKeepsTunnelWhenProbesFail() {
-        establishDirectPath();
-        for (int i = 0; i < 12; i++) {
-            Objects.requireNonNull(probeListeners.get(IpResource.PROBE_TOS))
-                    .missed(fabric.address(2));
-            deliverProbeReply(0, 0);
-            deliverProbeReply(IpResource.RELAY_PROBE_TOS, 2);
-        }
-        awaitPath(PathType.RELAY);
-        assertThat(directRoutes()).isEmpty();
-        assertThat(hasChildSa(direct)).isTrue();
-        assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
-                .contains("does not respond to probes");
-        assertThat(inputs).containsOnlyOnce(new NodeInput.FellBackToRelay(SmallFabric.subject(2)));
-    }
-
-    @Test
-    void probesImmediatelyWhenPeerLeavesDirectPath() {
-        establishDirectPath();
-        assertThat(recheckedAddresses).isEmpty();
-        actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
-        await().atMost(Duration.ofSeconds(3))
-                .until(() -> recheckedAddresses.contains(fabric.address(2)));
-    }
-
-    @Test
-    void keepsExistingRoutesWhenActorRestarts() {
-        establishDirectPath();
-        kit.stop(actor);
-        int before = routes.operations();
-        startNewActor(kit, MonotonicClock::nowMillis);
-        awaitPath(PathType.LAN);
-        assertThat(routes.operations()).isEqualTo(before);
-    }
-
-    @Test
-    void pollsRarelyWhileIdleAndResumesWhenProbesSpeedUp() {
-        establishDirectPath();
-        kit.stop(actor);
-        var manual = ActorTestKit.create(ManualTime.config());
-        try {
-            startNewActor(manual, () -> 0);
-            pollsIn(manual, 10);
-
-            assertThat(pollsIn(manual, 18)).isEqualTo(5);
-
-            for (int i = 0; i < 1_000; i++) {
-                deliverProbeReply(IpResource.PROBE_TOS, 2);
-            }
-            pollsIn(manual, 1);
-            assertThat(pollsIn(manual, 4)).isGreaterThanOrEqualTo(3);
-        } finally {
-            manual.shutdownTestKit();
-        }
-    }
-
-    /** Advances the actor's timers, and returns how often the actor has listed the SAs. */
-    private long pollsIn(ActorTestKit manual, int seconds) {
-        inputs.clear();
-        for (int i = 0; i < seconds; i++) {
-            ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
-            recheckedAddresses.clear();
-            actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
-            await().atMost(TIMEOUT)
-                    .pollInterval(Duration.ofMillis(1))
-                    .until(() -> !recheckedAddresses.isEmpty());
-        }
-        return inputs.stream().filter(NodeInput.PathsObserved.class::isInstance).count();
-    }
-
-    private void startNewActor(ActorTestKit system, LongSupplier millis) {
-        var now = new AtomicLong();
-        var activity =
-                new PodTrafficIdleTracker(
-                        () -> now.addAndGet(PodTrafficIdleTracker.IDLE_AFTER_MILLIS));
-        activity.monitoredIf(() -> true);
-        var parts =
+  @BeforeEach
+  void start() throws IOException {
+    load(relay, plan.relay());
+    load(direct, plan.direct());
+    load(ipsec(relayNetwork, 0), fabric.plan(0).relay());
+    load(ipsec(directNetwork, 2), fabric.plan(2).direct());
+    actor =
+        kit.spawn(
+            PathsActor.create(
                 new PathController.Dependencies(
-                        relay,
-                        direct,
-                        null,
-                        routes,
-                        new DriverOperationCounter(),
-                        statusRegistry.flightRecorder(),
-                        inputs::add,
-                        (_, tos, listener) -> {
-                            probeListeners.put(tos, listener);
-                            return new FakeProber();
-                        },
-                        (_, _, _) -> new FakeProber(),
-                        _ -> (_, _, _) -> new FakeProber(),
-                        _ -> new FakeIkeProber(),
-                        _ -> _ -> {},
-                        activity,
-                        InstantSource.system());
-        statusRegistry.publish(new StatusRegistry.PeerPaths(new TreeMap<>(), false));
-        actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get, millis));
-        actor.tell(new PathsActor.PlanApplied(plan));
+                    relay,
+                    direct,
+                    null,
+                    routes,
+                    ledger,
+                    statusRegistry.flightRecorder(),
+                    inputs::add,
+                    (_, tos, answered) -> {
+                      probeListeners.put(tos, answered);
+                      return new FakeProber();
+                    },
+                    (_, _, _) -> new FakeProber(),
+                    _ -> (_, _, _) -> new FakeProber(),
+                    _ -> new FakeIkeProber(),
+                    _ -> _ -> {},
+                    new PodTrafficIdleTracker(MonotonicClock::nowMillis),
+                    InstantSource.system()),
+                statusRegistry,
+                busy::get,
+                MonotonicClock::nowMillis));
+    actor.tell(new PathsActor.PlanApplied(plan));
+  }
+
+  @AfterEach
+  void shutDown() {
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void usesRelayUntilDirectPathIsVerified() {
+    establishDirectPath();
+    assertThat(statusRegistry.paths().complete()).isTrue();
+  }
+
+  private void establishDirectPath() {
+    awaitPath(PathType.RELAY);
+    await().atMost(TIMEOUT).until(() -> hasChildSa(direct));
+    assertThat(directRoutes()).isEmpty();
+    deliverProbeReply(IpResource.PROBE_TOS, 2);
+    deliverProbeReply(IpResource.PROBE_TOS, 2);
+    awaitPath(PathType.LAN);
+    assertThat(directRoutes())
+        .containsExactly(
+            "route 10.244.2.0/24 table 219 dev ipsec1 src 10.244.1.1",
+            "route 127.0.83.12/32 table 219 dev ipsec1 src 127.0.83.11");
+  }
+
+  @Test
+  void reachesDirectPathOnOverloadedHost() {
+    busy.set(true);
+    establishDirectPath();
+  }
+
+  @Test
+  void fallsBackToRelayAndKeepsTunnelWhenProbesFail() {
+    establishDirectPath();
+    for (int i = 0; i < 12; i++) {
+      Objects.requireNonNull(probeListeners.get(IpResource.PROBE_TOS)).missed(fabric.address(2));
+      deliverProbeReply(0, 0);
+      deliverProbeReply(IpResource.RELAY_PROBE_TOS, 2);
+    }
+    awaitPath(PathType.RELAY);
+    assertThat(directRoutes()).isEmpty();
+    assertThat(hasChildSa(direct)).isTrue();
+    assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
+        .contains("does not respond to probes");
+    assertThat(inputs).containsOnlyOnce(new NodeInput.FellBackToRelay(SmallFabric.subject(2)));
+  }
+
+  @Test
+  void probesImmediatelyWhenPeerLeavesDirectPath() {
+    establishDirectPath();
+    assertThat(recheckedAddresses).isEmpty();
+    actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
+    await()
+        .atMost(Duration.ofSeconds(3))
+        .until(() -> recheckedAddresses.contains(fabric.address(2)));
+  }
+
+  @Test
+  void keepsExistingRoutesWhenActorRestarts() {
+    establishDirectPath();
+    kit.stop(actor);
+    int before = routes.operations();
+    startNewActor(kit, MonotonicClock::nowMillis);
+    awaitPath(PathType.LAN);
+    assertThat(routes.operations()).isEqualTo(before);
+  }
+
+  @Test
+  void pollsRarelyWhileIdleAndResumesWhenProbesSpeedUp() {
+    establishDirectPath();
+    kit.stop(actor);
+    var manual = ActorTestKit.create(ManualTime.config());
+    try {
+      startNewActor(manual, () -> 0);
+      pollsIn(manual, 10);
+
+      assertThat(pollsIn(manual, 18)).isEqualTo(5);
+
+      for (int i = 0; i < 1_000; i++) {
+        deliverProbeReply(IpResource.PROBE_TOS, 2);
+      }
+      pollsIn(manual, 1);
+      assertThat(pollsIn(manual, 4)).isGreaterThanOrEqualTo(3);
+    } finally {
+      manual.shutdownTestKit();
+    }
+  }
+
+  /** Advances the actor's timers, and returns how often the actor has listed the SAs. */
+  private long pollsIn(ActorTestKit manual, int seconds) {
+    inputs.clear();
+    for (int i = 0; i < seconds; i++) {
+      ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
+      recheckedAddresses.clear();
+      actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> !recheckedAddresses.isEmpty());
+    }
+    return inputs.stream().filter(NodeInput.PathsObserved.class::isInstance).count();
+  }
+
+  private void startNewActor(ActorTestKit system, LongSupplier millis) {
+    var now = new AtomicLong();
+    var activity =
+        new PodTrafficIdleTracker(() -> now.addAndGet(PodTrafficIdleTracker.IDLE_AFTER_MILLIS));
+    activity.monitoredIf(() -> true);
+    var parts =
+        new PathController.Dependencies(
+            relay,
+            direct,
+            null,
+            routes,
+            new DriverOperationCounter(),
+            statusRegistry.flightRecorder(),
+            inputs::add,
+            (_, tos, listener) -> {
+              probeListeners.put(tos, listener);
+              return new FakeProber();
+            },
+            (_, _, _) -> new FakeProber(),
+            _ -> (_, _, _) -> new FakeProber(),
+            _ -> new FakeIkeProber(),
+            _ -> _ -> {},
+            activity,
+            InstantSource.system());
+    statusRegistry.publish(new StatusRegistry.PeerPaths(new TreeMap<>(), false));
+    actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get, millis));
+    actor.tell(new PathsActor.PlanApplied(plan));
+  }
+
+  /**
+   * Returns the routes of direct paths. Omits the routes to the connector, which exist as long as
+   * the connector's tunnel does.
+   */
+  private List<String> directRoutes() {
+    return routes.observe().stream()
+        .map(IpResource::key)
+        .filter(key -> key.contains("table 219 dev ipsec1"))
+        .toList();
+  }
+
+  private void deliverProbeReply(int tos, int node) {
+    Objects.requireNonNull(probeListeners.get(tos)).answered(fabric.address(node), 0);
+  }
+
+  private void awaitPath(PathType expected) {
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> {
+          var path = statusRegistry.paths().peers().get("node2");
+          return path != null && path.type() == expected;
+        });
+  }
+
+  private static boolean hasChildSa(MemoryIpsec ipsec) {
+    return ipsec.listSas().stream().anyMatch(ikeSa -> !ikeSa.children().isEmpty());
+  }
+
+  private MemoryIpsec ipsec(MemoryIkeNetwork network, int node) {
+    var grant = Objects.requireNonNull(fabric.view().grant(SmallFabric.subject(node))).payload();
+    return new MemoryIpsec(network.daemon(grant.name()), List.of(grant.ikeKey()));
+  }
+
+  private static void load(
+      MemoryIpsec ipsec, SortedMap<String, PlannedResource<IpsecResource>> desired)
+      throws IOException {
+    ipsec.apply(HostResourceDiff.between(ipsec.observe(), desired));
+  }
+
+  /** A prober that sends nothing. The test delivers probe results directly to the listener. */
+  private final class FakeProber implements Prober {
+    @Override
+    public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked) {}
+
+    @Override
+    public void probeFast(SortedSet<IpAddress> addresses) {
+      recheckedAddresses.addAll(addresses);
     }
 
-    /**
-     * Returns the routes of direct paths. Omits the routes to the connector, which exist as long as
-     * the connector's tunnel does.
-     */
-    private List<String> directRoutes() {
-        return routes.observe().stream()
-                .map(IpResource::key)
-                .filter(key -> key.contains("table 219 dev ipsec1"))
-                .toList();
-    }
+    @Override
+    public void close() {}
+  }
 
-    private void deliverProbeReply(int tos, int node) {
-        Objects.requireNonNull(probeListeners.get(tos)).answered(fabric.address(node), 0);
-    }
+  /** An IKE prober that never gets a response. */
+  private static final class FakeIkeProber implements IkeProber {
+    @Override
+    public void probe(IkeEndpoint target) {}
 
-    private void awaitPath(PathType expected) {
-        await().atMost(TIMEOUT)
-                .until(() -> {
-                    var path = statusRegistry.paths().peers().get("node2");
-                    return path != null && path.type() == expected;
-                });
-    }
-
-    private static boolean hasChildSa(MemoryIpsec ipsec) {
-        return ipsec.listSas().stream().anyMatch(ikeSa -> !ikeSa.children().isEmpty());
-    }
-
-    private MemoryIpsec ipsec(MemoryIkeNetwork network, int node) {
-        var grant =
-                Objects.requireNonNull(fabric.view().grant(SmallFabric.subject(node))).payload();
-        return new MemoryIpsec(network.daemon(grant.name()), List.of(grant.ikeKey()));
-    }
-
-    private static void load(
-            MemoryIpsec ipsec, SortedMap<String, PlannedResource<IpsecResource>> desired)
-            throws IOException {
-        ipsec.apply(HostResourceDiff.between(ipsec.observe(), desired));
-    }
-
-    /** A prober that sends nothing. The test delivers probe results directly to the listener. */
-    private final class FakeProber implements Prober {
-        @Override
-        public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked) {}
-
-        @Override
-        public void probeFast(SortedSet<IpAddress> addresses) {
-            recheckedAddresses.addAll(addresses);
-        }
-
-        @Override
-        public void close() {}
-    }
-
-    /** An IKE prober that never gets a response. */
-    private static final class FakeIkeProber implements IkeProber {
-        @Override
-        public void probe(IkeEndpoint target) {}
-
-        @Override
-        public void close() {}
-    }
+    @Override
+    public void close() {}
+  }
 }

@@ -27,100 +27,98 @@ import org.junit.jupiter.api.Test;
 
 /** Tests STUN and the TCP encapsulation of IKE over the loopback interface. */
 class StunAndTcpEncapTest {
-    private static final IpAddress LOOPBACK = IpAddress.parse("127.0.0.1");
+  private static final IpAddress LOOPBACK = IpAddress.parse("127.0.0.1");
 
-    private static int freePort() throws IOException {
-        try (var socket = new DatagramSocket(0)) {
-            return socket.getLocalPort();
-        }
+  private static int freePort() throws IOException {
+    try (var socket = new DatagramSocket(0)) {
+      return socket.getLocalPort();
     }
+  }
 
-    @Test
-    void stunServerRespondsOnlyToKnownPeers() throws Exception {
-        int own = freePort();
-        int stun = freePort();
-        var results = new LinkedBlockingQueue<StunResult>();
-        try (var server = new StunServer(stun);
-                var port = new NatTraversalSocket(own, results::add)) {
-            server.serve(Map.of(IpAddress.parse("192.0.2.1"), LOOPBACK));
-            port.query(List.of(LOOPBACK), stun);
-            assertThat(results.poll(300, TimeUnit.MILLISECONDS)).isNull();
+  @Test
+  void stunServerRespondsOnlyToKnownPeers() throws Exception {
+    int own = freePort();
+    int stun = freePort();
+    var results = new LinkedBlockingQueue<StunResult>();
+    try (var server = new StunServer(stun);
+        var port = new NatTraversalSocket(own, results::add)) {
+      server.serve(Map.of(IpAddress.parse("192.0.2.1"), LOOPBACK));
+      port.query(List.of(LOOPBACK), stun);
+      assertThat(results.poll(300, TimeUnit.MILLISECONDS)).isNull();
 
-            server.serve(Map.of(LOOPBACK, LOOPBACK));
-            port.query(List.of(LOOPBACK), stun);
-            assertThat(results.poll(10, TimeUnit.SECONDS))
-                    .isEqualTo(new StunResult(LOOPBACK, LOOPBACK, own));
-        }
+      server.serve(Map.of(LOOPBACK, LOOPBACK));
+      port.query(List.of(LOOPBACK), stun);
+      assertThat(results.poll(10, TimeUnit.SECONDS))
+          .isEqualTo(new StunResult(LOOPBACK, LOOPBACK, own));
     }
+  }
 
-    @Test
-    void ignoresTruncatedOrMismatchedStunResponse() {
-        var id = new byte[StunMessage.ID_SIZE];
-        var response =
-                Objects.requireNonNull(
-                                StunMessage.response(
-                                        StunMessage.request(id).array(),
-                                        new InetSocketAddress(LOOPBACK.toInetAddress(), 32_853)))
-                        .array();
-        assertThat(HexFormat.of().formatHex(response)).endsWith("002000080001a1475e12a443");
-        for (int length = 0; length < response.length; length++) {
-            assertThat(StunMessage.read(Arrays.copyOf(response, length), id, LOOPBACK)).isNull();
-        }
-        assertThat(
-                        StunMessage.response(
-                                response, new InetSocketAddress(LOOPBACK.toInetAddress(), 1)))
-                .isNull();
-        id[0] = 1;
-        assertThat(StunMessage.read(response, id, LOOPBACK)).isNull();
+  @Test
+  void ignoresTruncatedOrMismatchedStunResponse() {
+    var id = new byte[StunMessage.ID_SIZE];
+    var response =
+        Objects.requireNonNull(
+                StunMessage.response(
+                    StunMessage.request(id).array(),
+                    new InetSocketAddress(LOOPBACK.toInetAddress(), 32_853)))
+            .array();
+    assertThat(HexFormat.of().formatHex(response)).endsWith("002000080001a1475e12a443");
+    for (int length = 0; length < response.length; length++) {
+      assertThat(StunMessage.read(Arrays.copyOf(response, length), id, LOOPBACK)).isNull();
     }
+    assertThat(StunMessage.response(response, new InetSocketAddress(LOOPBACK.toInetAddress(), 1)))
+        .isNull();
+    id[0] = 1;
+    assertThat(StunMessage.read(response, id, LOOPBACK)).isNull();
+  }
 
-    @Test
-    void preservesDatagramBoundariesAndDropsKeepalives() throws IOException {
-        var udpEndpoint = new IkeEndpoint(LOOPBACK, freePort());
-        try (var daemon = new DatagramSocket(0);
-                var server = new TcpEncapServer(0, daemon.getLocalPort());
-                var _ = new TcpEncapClient(udpEndpoint, new IkeEndpoint(LOOPBACK, server.port()));
-                var sender = new DatagramSocket()) {
-            daemon.setSoTimeout(10_000);
-            sender.setSoTimeout(10_000);
-            for (int size : new int[] {1, 28, 1_464}) {
-                sender.send(new DatagramPacket(new byte[size], size, UdpChannels.of(udpEndpoint)));
-            }
-            for (int size : new int[] {28, 1_464}) {
-                var packet = new DatagramPacket(new byte[4_096], 4_096);
-                daemon.receive(packet);
-                daemon.send(packet);
-                var reply = new DatagramPacket(new byte[4_096], 4_096);
-                sender.receive(reply);
-                assertThat(reply.getLength()).isEqualTo(size);
-            }
-        }
+  @Test
+  void preservesDatagramBoundariesAndDropsKeepalives() throws IOException {
+    var udpEndpoint = new IkeEndpoint(LOOPBACK, freePort());
+    try (var daemon = new DatagramSocket(0);
+        var server = new TcpEncapServer(0, daemon.getLocalPort());
+        var _ = new TcpEncapClient(udpEndpoint, new IkeEndpoint(LOOPBACK, server.port()));
+        var sender = new DatagramSocket()) {
+      daemon.setSoTimeout(10_000);
+      sender.setSoTimeout(10_000);
+      for (int size : new int[] {1, 28, 1_464}) {
+        sender.send(new DatagramPacket(new byte[size], size, UdpChannels.of(udpEndpoint)));
+      }
+      for (int size : new int[] {28, 1_464}) {
+        var packet = new DatagramPacket(new byte[4_096], 4_096);
+        daemon.receive(packet);
+        daemon.send(packet);
+        var reply = new DatagramPacket(new byte[4_096], 4_096);
+        sender.receive(reply);
+        assertThat(reply.getLength()).isEqualTo(size);
+      }
     }
+  }
 
-    @Test
-    void closesConnectionThatUsesAnotherProtocol() throws IOException {
-        try (var server = new TcpEncapServer(0, freePort());
-                var socket = new Socket(LOOPBACK.toInetAddress(), server.port())) {
-            socket.setSoTimeout(5_000);
-            socket.getOutputStream().write("GET / ".getBytes(StandardCharsets.US_ASCII));
-            assertThat(socket.getInputStream().read()).isEqualTo(-1);
-        }
+  @Test
+  void closesConnectionThatUsesAnotherProtocol() throws IOException {
+    try (var server = new TcpEncapServer(0, freePort());
+        var socket = new Socket(LOOPBACK.toInetAddress(), server.port())) {
+      socket.setSoTimeout(5_000);
+      socket.getOutputStream().write("GET / ".getBytes(StandardCharsets.US_ASCII));
+      assertThat(socket.getInputStream().read()).isEqualTo(-1);
     }
+  }
 
-    @Test
-    void evictsOldestUnverifiedConnectionAtLimit() throws IOException {
-        var sockets = new ArrayList<Socket>();
-        try (var server = new TcpEncapServer(0, freePort())) {
-            for (int i = 0; i <= TcpEncapServer.MAX_UNAUTHENTICATED_PER_SOURCE; i++) {
-                sockets.add(new Socket(LOOPBACK.toInetAddress(), server.port()));
-            }
-            sockets.getFirst().setSoTimeout(5_000);
-            sockets.getLast().setSoTimeout(100);
-            assertThat(sockets.getFirst().getInputStream().read()).isEqualTo(-1);
-            assertThatThrownBy(sockets.getLast().getInputStream()::read)
-                    .isInstanceOf(SocketTimeoutException.class);
-        } finally {
-            sockets.forEach(UdpChannels::close);
-        }
+  @Test
+  void evictsOldestUnverifiedConnectionAtLimit() throws IOException {
+    var sockets = new ArrayList<Socket>();
+    try (var server = new TcpEncapServer(0, freePort())) {
+      for (int i = 0; i <= TcpEncapServer.MAX_UNAUTHENTICATED_PER_SOURCE; i++) {
+        sockets.add(new Socket(LOOPBACK.toInetAddress(), server.port()));
+      }
+      sockets.getFirst().setSoTimeout(5_000);
+      sockets.getLast().setSoTimeout(100);
+      assertThat(sockets.getFirst().getInputStream().read()).isEqualTo(-1);
+      assertThatThrownBy(sockets.getLast().getInputStream()::read)
+          .isInstanceOf(SocketTimeoutException.class);
+    } finally {
+      sockets.forEach(UdpChannels::close);
     }
+  }
 }

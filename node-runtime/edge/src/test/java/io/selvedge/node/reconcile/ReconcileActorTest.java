@@ -32,80 +32,80 @@ import org.junit.jupiter.api.Test;
  * to the node core, and publish the result in the status registry.
  */
 class ReconcileActorTest {
-    private final ActorTestKit kit = ActorTestKit.create();
-    private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");
-    private final AtomicBoolean injectBug = new AtomicBoolean();
-    private final StatusRegistry statusRegistry = new StatusRegistry();
-    private final TestProbe<NodeInput> core = kit.createTestProbe();
-    private final Plan plan = new SmallFabric("127.0.82.0/24", 2).plan(1);
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");
+  private final AtomicBoolean injectBug = new AtomicBoolean();
+  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final TestProbe<NodeInput> core = kit.createTestProbe();
+  private final Plan plan = new SmallFabric("127.0.82.0/24", 2).plan(1);
 
-    @AfterEach
-    void shutDown() {
-        kit.shutdownTestKit();
-    }
+  @AfterEach
+  void shutDown() {
+    kit.shutdownTestKit();
+  }
 
-    @Test
-    void reportsPlanAfterApplyingIt() {
-        spawn().tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(HostResource.keys(ip.observe())).isEqualTo(plan.ip().keySet());
-        assertThat(statusRegistry.host().fullyApplied()).isTrue();
-    }
+  @Test
+  void reportsPlanAfterApplyingIt() {
+    spawn().tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.PlanApplied(plan));
+    assertThat(HostResource.keys(ip.observe())).isEqualTo(plan.ip().keySet());
+    assertThat(statusRegistry.host().fullyApplied()).isTrue();
+  }
 
-    @Test
-    void reportsFaultUntilPassSucceeds() {
-        ip.failNext(1);
-        var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.ReconcileFailed());
-        assertThat(statusRegistry.problems().faults().get("routes")).contains("apply again");
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(statusRegistry.problems().all()).isEmpty();
-    }
+  @Test
+  void reportsFaultUntilPassSucceeds() {
+    ip.failNext(1);
+    var actor = spawn();
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.ReconcileFailed());
+    assertThat(statusRegistry.problems().faults().get("routes")).contains("apply again");
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.PlanApplied(plan));
+    assertThat(statusRegistry.problems().all()).isEmpty();
+  }
 
-    @Test
-    void repairsDrift() {
-        var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.PlanApplied(plan));
-        ip.drift(Route.unreachable(Cidr.parse("10.244.0.0/16")));
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
-        core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(HostResource.keys(ip.observe()))
-                .contains("route unreachable 10.244.0.0/16 metric 4278198272");
-    }
+  @Test
+  void repairsDrift() {
+    var actor = spawn();
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.PlanApplied(plan));
+    ip.drift(Route.unreachable(Cidr.parse("10.244.0.0/16")));
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
+    core.expectMessage(new NodeInput.PlanApplied(plan));
+    assertThat(HostResource.keys(ip.observe()))
+        .contains("route unreachable 10.244.0.0/16 metric 4278198272");
+  }
 
-    @Test
-    void runsNextPassAfterUnexpectedException() {
-        injectBug.set(true);
-        var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.ReconcileFailed());
-        assertThat(statusRegistry.host().fullyApplied()).isFalse();
-        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-        core.expectMessage(new NodeInput.PlanApplied(plan));
-    }
+  @Test
+  void runsNextPassAfterUnexpectedException() {
+    injectBug.set(true);
+    var actor = spawn();
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.ReconcileFailed());
+    assertThat(statusRegistry.host().fullyApplied()).isFalse();
+    actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    core.expectMessage(new NodeInput.PlanApplied(plan));
+  }
 
-    private ActorRef<NodeEffect.Reconcile> spawn() {
-        var stage =
-                ReconcileStage.protective(
-                        "routes",
-                        ip,
-                        desired -> {
-                            if (injectBug.getAndSet(false)) {
-                                throw new IllegalStateException("planted");
-                            }
-                            return desired.ip();
-                        });
-        var reconciler =
-                new Reconciler(
-                        List.of(stage),
-                        new DriverOperationCounter(),
-                        statusRegistry.problems(),
-                        statusRegistry.heartbeats(),
-                        InstantSource.system());
-        var behavior = ReconcileActor.create(reconciler, statusRegistry, core.ref()::tell);
-        return kit.spawn(Behaviors.supervise(behavior).onFailure(SupervisorStrategy.restart()));
-    }
+  private ActorRef<NodeEffect.Reconcile> spawn() {
+    var stage =
+        ReconcileStage.protective(
+            "routes",
+            ip,
+            desired -> {
+              if (injectBug.getAndSet(false)) {
+                throw new IllegalStateException("planted");
+              }
+              return desired.ip();
+            });
+    var reconciler =
+        new Reconciler(
+            List.of(stage),
+            new DriverOperationCounter(),
+            statusRegistry.problems(),
+            statusRegistry.heartbeats(),
+            InstantSource.system());
+    var behavior = ReconcileActor.create(reconciler, statusRegistry, core.ref()::tell);
+    return kit.spawn(Behaviors.supervise(behavior).onFailure(SupervisorStrategy.restart()));
+  }
 }

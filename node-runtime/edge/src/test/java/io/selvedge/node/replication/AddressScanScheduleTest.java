@@ -8,33 +8,32 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class AddressScanScheduleTest {
-    private final AtomicLong changes = new AtomicLong();
-    private final AddressScanSchedule schedule = new AddressScanSchedule(changes::get);
+  private final AtomicLong changes = new AtomicLong();
+  private final AddressScanSchedule schedule = new AddressScanSchedule(changes::get);
 
-    @Test
-    void isDueInitiallyAndAfterChangesAndFailures() {
-        assertThat(schedule.isDue(0)).isTrue();
-        assertThat(schedule.isDue(0)).isFalse();
-        changes.incrementAndGet();
-        assertThat(schedule.isDue(0)).isTrue();
-        assertThat(schedule.isDue(0)).isFalse();
-        assertThat(schedule.isUpToDate()).isTrue();
+  @Test
+  void isDueInitiallyAndAfterChangesAndFailures() {
+    assertThat(schedule.isDue(0)).isTrue();
+    assertThat(schedule.isDue(0)).isFalse();
+    changes.incrementAndGet();
+    assertThat(schedule.isDue(0)).isTrue();
+    assertThat(schedule.isDue(0)).isFalse();
+    assertThat(schedule.isUpToDate()).isTrue();
 
-        schedule.failed();
-        assertThat(schedule.isUpToDate()).isFalse();
-        assertThat(schedule.isDue(0)).isTrue();
-    }
+    schedule.failed();
+    assertThat(schedule.isUpToDate()).isFalse();
+    assertThat(schedule.isDue(0)).isTrue();
+  }
 
-    /**
-     * A periodic scan is needed because the kernel or the kernel monitor may fail to report a
-     * change.
-     */
-    @Test
-    void isDuePeriodicallyWithoutChanges() {
-        schedule.isDue(0);
-        assertThat(schedule.isDue(28_000)).isFalse();
+  /**
+   * A periodic scan is needed because the kernel or the kernel monitor may fail to report a change.
+   */
+  @Test
+  void isDuePeriodicallyWithoutChanges() {
+    schedule.isDue(0);
+    assertThat(schedule.isDue(28_000)).isFalse();
 
-        assertThat(schedule.isDue(30_000)).isTrue();
-        assertThat(schedule.isDue(30_000)).isFalse();
-    }
+    assertThat(schedule.isDue(30_000)).isTrue();
+    assertThat(schedule.isDue(30_000)).isFalse();
+  }
 }

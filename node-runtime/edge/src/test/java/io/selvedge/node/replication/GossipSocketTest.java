@@ -14,47 +14,44 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 class GossipSocketTest {
-    private static final IpAddress OWN = IpAddress.parse("127.0.79.1");
-    private static final Bytes HELLO = Bytes.of(new byte[] {1, 2, 3});
+  private static final IpAddress OWN = IpAddress.parse("127.0.79.1");
+  private static final Bytes HELLO = Bytes.of(new byte[] {1, 2, 3});
 
-    /** The JDK closes a channel when a thread is interrupted while it sends on that channel. */
-    @Test
-    void keepsReceivingAfterSenderIsInterrupted() throws IOException {
-        var received = new LinkedBlockingQueue<Bytes>();
-        try (var socket =
-                GossipSocket.open(
-                        OWN,
-                        46_311,
-                        "test-gossip",
-                        (_, it) -> received.add(it),
-                        new ActiveProblems())) {
-            Thread.currentThread().interrupt();
+  /** The JDK closes a channel when a thread is interrupted while it sends on that channel. */
+  @Test
+  void keepsReceivingAfterSenderIsInterrupted() throws IOException {
+    var received = new LinkedBlockingQueue<Bytes>();
+    try (var socket =
+        GossipSocket.open(
+            OWN, 46_311, "test-gossip", (_, it) -> received.add(it), new ActiveProblems())) {
+      Thread.currentThread().interrupt();
+      socket.send(OWN, HELLO);
+      assertThat(Thread.interrupted()).isTrue();
+      await()
+          .until(() -> {
             socket.send(OWN, HELLO);
-            assertThat(Thread.interrupted()).isTrue();
-            await().until(() -> {
-                socket.send(OWN, HELLO);
-                return received.contains(HELLO);
-            });
-        }
+            return received.contains(HELLO);
+          });
     }
+  }
 
-    @Test
-    void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
-        var received = new LinkedBlockingQueue<Bytes>();
-        var problems = new ActiveProblems();
-        var conflictingSocket = new DatagramSocket(0, OWN.toInetAddress());
-        int port = conflictingSocket.getLocalPort();
-        try (var socket =
-                GossipSocket.open(
-                        OWN, port, "test-gossip", (_, it) -> received.add(it), problems)) {
-            try (conflictingSocket) {
-                assertThat(problems.faults().get("test-gossip")).contains("UDP port " + port);
-            }
+  @Test
+  void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
+    var received = new LinkedBlockingQueue<Bytes>();
+    var problems = new ActiveProblems();
+    var conflictingSocket = new DatagramSocket(0, OWN.toInetAddress());
+    int port = conflictingSocket.getLocalPort();
+    try (var socket =
+        GossipSocket.open(OWN, port, "test-gossip", (_, it) -> received.add(it), problems)) {
+      try (conflictingSocket) {
+        assertThat(problems.faults().get("test-gossip")).contains("UDP port " + port);
+      }
 
-            await().until(() -> {
-                socket.send(OWN, HELLO);
-                return received.contains(HELLO) && problems.faults().isEmpty();
-            });
-        }
+      await()
+          .until(() -> {
+            socket.send(OWN, HELLO);
+            return received.contains(HELLO) && problems.faults().isEmpty();
+          });
     }
+  }
 }

@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
  * quota.
  */
 class ReplayCacheTest {
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-    private static final Bytes ANNOUNCEMENT = Bytes.ofHex("01");
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Bytes ANNOUNCEMENT = Bytes.ofHex("01");
 
-    @Test
-    void acceptsDuplicateOnlyAfterExpiry() {
-        var cache = new ReplayCache();
-        assertThat(cache.contains(ANNOUNCEMENT, NOW)).isFalse();
-        cache.add(ANNOUNCEMENT, NOW);
+  @Test
+  void acceptsDuplicateOnlyAfterExpiry() {
+    var cache = new ReplayCache();
+    assertThat(cache.contains(ANNOUNCEMENT, NOW)).isFalse();
+    cache.add(ANNOUNCEMENT, NOW);
 
-        assertThat(cache.contains(ANNOUNCEMENT, NOW.plusSeconds(1))).isTrue();
-        assertThat(cache.contains(Bytes.ofHex("02"), NOW)).as("a different announcement").isFalse();
-        assertThat(cache.contains(ANNOUNCEMENT, NOW.plus(ReplayCache.TTL))).isFalse();
-    }
+    assertThat(cache.contains(ANNOUNCEMENT, NOW.plusSeconds(1))).isTrue();
+    assertThat(cache.contains(Bytes.ofHex("02"), NOW)).as("a different announcement").isFalse();
+    assertThat(cache.contains(ANNOUNCEMENT, NOW.plus(ReplayCache.TTL))).isFalse();
+  }
 }

@@ -37,159 +37,158 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replication between two actors, using real UDP sockets and real files. */
 class ReplicationActorTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    private final ActorTestKit kit =
-            ActorTestKit.create(ConfigFactory.load("fabric").withFallback(ConfigFactory.load()));
-    private final SmallFabric fabric = new SmallFabric("127.0.84.0/24", 1);
-    private final int port = freePort();
+  private final ActorTestKit kit =
+      ActorTestKit.create(ConfigFactory.load("fabric").withFallback(ConfigFactory.load()));
+  private final SmallFabric fabric = new SmallFabric("127.0.84.0/24", 1);
+  private final int port = freePort();
 
-    @AfterEach
-    void shutDown() {
-        kit.shutdownTestKit();
+  @AfterEach
+  void shutDown() {
+    kit.shutdownTestKit();
+  }
+
+  /** A running actor with its latest view and its status registry. */
+  private record RunningNode(
+      ActorRef<ReplicationActor.Command> actor,
+      AtomicReference<@Nullable View> view,
+      AtomicReference<TrustedPolicies> policies,
+      StatusRegistry statusRegistry) {
+    boolean hasCommunity(String community) {
+      var current = view.get();
+      return current != null && current.communities().containsKey(community);
     }
+  }
 
-    /** A running actor with its latest view and its status registry. */
-    private record RunningNode(
-            ActorRef<ReplicationActor.Command> actor,
-            AtomicReference<@Nullable View> view,
-            AtomicReference<TrustedPolicies> policies,
-            StatusRegistry statusRegistry) {
-        boolean hasCommunity(String community) {
-            var current = view.get();
-            return current != null && current.communities().containsKey(community);
-        }
+  @Test
+  void replicatesPublishedRecordsToPeer() {
+    var connector = startNode(0);
+    var edge = startNode(1);
+    connect(connector, edge);
+    connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
+    await().atMost(TIMEOUT).until(() -> edge.hasCommunity("line"));
+    await().atMost(TIMEOUT).until(() -> edge.statusRegistry().replication().cloudReachable());
+    var gossiped = edge.statusRegistry().replication().gossipStats();
+    assertThat(gossiped.records()).isGreaterThanOrEqualTo(fabric.enrollmentRecords().size());
+    assertThat(gossiped.receivedBytes()).isGreaterThan(gossiped.received()).isPositive();
+    assertThat(gossiped.sentBytes()).isGreaterThan(gossiped.sent()).isPositive();
+    assertThat(edge.statusRegistry().backlogs()).containsOnlyKeys("gossip", "lan");
+  }
+
+  @Test
+  void keepsRecordsWhenActorRestarts() {
+    var first = startNode(1);
+    first.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
+    await().atMost(TIMEOUT).until(() -> first.hasCommunity("line"));
+    kit.stop(first.actor());
+    assertThat(startNode(1))
+        .satisfies(
+            restarted -> await().atMost(TIMEOUT).until(() -> restarted.hasCommunity("line")));
+  }
+
+  @Test
+  void replicatesPolicySnapshotAndRestoresItAfterInterruptedUpdate() {
+    var connector = startNode(0);
+    var edge = startNode(1);
+    connect(connector, edge);
+    connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
+    connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(policySnapshot("old")));
+    await().atMost(TIMEOUT).until(() -> edge.policies().get().snapshot() != null);
+    var complete = edge.policies().get().snapshot();
+
+    var index = policySnapshot("new").getLast();
+    connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(List.of(index)));
+    await().atMost(TIMEOUT).until(() -> edge.policies().get().updating());
+    kit.stop(edge.actor());
+    var restarted = startNode(1);
+    await().atMost(TIMEOUT).until(() -> restarted.policies().get().updating());
+
+    assertThat(restarted.policies().get().snapshot()).isEqualTo(complete);
+  }
+
+  private List<SignedRecord> policySnapshot(String label) {
+    var namespaces = new TreeMap<String, SortedMap<String, String>>();
+    namespaces.put("shop", new TreeMap<>(Map.of("stage", label)));
+    return fabric.policySnapshot(
+        new PolicyIntent(true, false, new TreeMap<>(), namespaces, new TreeMap<>(), false));
+  }
+
+  @Test
+  void ignoresDatagramsFromUnauthorizedNode() {
+    var connector = startNode(0);
+    var edge = startNode(1);
+    var foreignFabric = new SmallFabric("127.0.84.0/24", 1);
+    var impostor = spawn(foreignFabric, 0, "impostor");
+    edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
+    impostor.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
+    edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
+    impostor.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
+    impostor.actor().tell(new ReplicationActor.PublishAuthorityRecords(foreignFabric.records()));
+    connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> impostor.hasCommunity("line") && connector.hasCommunity("line"));
+    assertThat(edge.statusRegistry().replication().cloudReachable()).isFalse();
+    assertThat(edge.hasCommunity("line")).isFalse();
+  }
+
+  private void connect(RunningNode connector, RunningNode edge) {
+    connector.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
+    edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
+    connector.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
+    edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
+  }
+
+  private static SortedSet<Subject> subjects(int node) {
+    return new TreeSet<>(Set.of(SmallFabric.subject(node)));
+  }
+
+  private RunningNode startNode(int node) {
+    return spawn(fabric, node, "node" + node);
+  }
+
+  private RunningNode spawn(SmallFabric nodeFabric, int node, String name) {
+    var view = new AtomicReference<@Nullable View>();
+    var policies = new AtomicReference<>(TrustedPolicies.NONE);
+    var statusRegistry = new StatusRegistry();
+    var behavior =
+        ReplicationActor.create(
+            settings(name),
+            nodeFabric.identity(node, directory.resolve("ike.key")),
+            statusRegistry,
+            () -> 0,
+            input -> {
+              if (input instanceof NodeInput.ViewUpdated update) {
+                view.set(update.view());
+              } else if (input instanceof NodeInput.PoliciesUpdated update) {
+                policies.set(update.policies());
+              }
+            },
+            (_, _) -> {});
+    return new RunningNode(kit.spawn(behavior), view, policies, statusRegistry);
+  }
+
+  private NodeSettings settings(String name) {
+    var file = directory.resolve(name + ".conf");
+    try {
+      Files.writeString(
+          file,
+          "selvedge.node { name = %s, data-dir = \"%s\", enrollment = /e, control-port = %d, lan.announce = off }"
+              .formatted(name, Files.createDirectories(directory.resolve(name)), port));
+    } catch (IOException full) {
+      throw new AssertionError(full);
     }
+    return NodeSettings.load(file);
+  }
 
-    @Test
-    void replicatesPublishedRecordsToPeer() {
-        var connector = startNode(0);
-        var edge = startNode(1);
-        connect(connector, edge);
-        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
-        await().atMost(TIMEOUT).until(() -> edge.hasCommunity("line"));
-        await().atMost(TIMEOUT).until(() -> edge.statusRegistry().replication().cloudReachable());
-        var gossiped = edge.statusRegistry().replication().gossipStats();
-        assertThat(gossiped.records()).isGreaterThanOrEqualTo(fabric.enrollmentRecords().size());
-        assertThat(gossiped.receivedBytes()).isGreaterThan(gossiped.received()).isPositive();
-        assertThat(gossiped.sentBytes()).isGreaterThan(gossiped.sent()).isPositive();
-        assertThat(edge.statusRegistry().backlogs()).containsOnlyKeys("gossip", "lan");
+  private static int freePort() {
+    try (var socket = new DatagramSocket(0)) {
+      return socket.getLocalPort();
+    } catch (IOException none) {
+      throw new AssertionError(none);
     }
-
-    @Test
-    void keepsRecordsWhenActorRestarts() {
-        var first = startNode(1);
-        first.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
-        await().atMost(TIMEOUT).until(() -> first.hasCommunity("line"));
-        kit.stop(first.actor());
-        assertThat(startNode(1))
-                .satisfies(restarted ->
-                        await().atMost(TIMEOUT).until(() -> restarted.hasCommunity("line")));
-    }
-
-    @Test
-    void replicatesPolicySnapshotAndRestoresItAfterInterruptedUpdate() {
-        var connector = startNode(0);
-        var edge = startNode(1);
-        connect(connector, edge);
-        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
-        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(policySnapshot("old")));
-        await().atMost(TIMEOUT).until(() -> edge.policies().get().snapshot() != null);
-        var complete = edge.policies().get().snapshot();
-
-        var index = policySnapshot("new").getLast();
-        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(List.of(index)));
-        await().atMost(TIMEOUT).until(() -> edge.policies().get().updating());
-        kit.stop(edge.actor());
-        var restarted = startNode(1);
-        await().atMost(TIMEOUT).until(() -> restarted.policies().get().updating());
-
-        assertThat(restarted.policies().get().snapshot()).isEqualTo(complete);
-    }
-
-    private List<SignedRecord> policySnapshot(String label) {
-        var namespaces = new TreeMap<String, SortedMap<String, String>>();
-        namespaces.put("shop", new TreeMap<>(Map.of("stage", label)));
-        return fabric.policySnapshot(
-                new PolicyIntent(true, false, new TreeMap<>(), namespaces, new TreeMap<>(), false));
-    }
-
-    @Test
-    void ignoresDatagramsFromUnauthorizedNode() {
-        var connector = startNode(0);
-        var edge = startNode(1);
-        var foreignFabric = new SmallFabric("127.0.84.0/24", 1);
-        var impostor = spawn(foreignFabric, 0, "impostor");
-        edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
-        impostor.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
-        edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
-        impostor.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
-        impostor.actor()
-                .tell(new ReplicationActor.PublishAuthorityRecords(foreignFabric.records()));
-        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
-        await().atMost(TIMEOUT)
-                .until(() -> impostor.hasCommunity("line") && connector.hasCommunity("line"));
-        assertThat(edge.statusRegistry().replication().cloudReachable()).isFalse();
-        assertThat(edge.hasCommunity("line")).isFalse();
-    }
-
-    private void connect(RunningNode connector, RunningNode edge) {
-        connector.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
-        edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
-        connector.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
-        edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
-    }
-
-    private static SortedSet<Subject> subjects(int node) {
-        return new TreeSet<>(Set.of(SmallFabric.subject(node)));
-    }
-
-    private RunningNode startNode(int node) {
-        return spawn(fabric, node, "node" + node);
-    }
-
-    private RunningNode spawn(SmallFabric nodeFabric, int node, String name) {
-        var view = new AtomicReference<@Nullable View>();
-        var policies = new AtomicReference<>(TrustedPolicies.NONE);
-        var statusRegistry = new StatusRegistry();
-        var behavior =
-                ReplicationActor.create(
-                        settings(name),
-                        nodeFabric.identity(node, directory.resolve("ike.key")),
-                        statusRegistry,
-                        () -> 0,
-                        input -> {
-                            if (input instanceof NodeInput.ViewUpdated update) {
-                                view.set(update.view());
-                            } else if (input instanceof NodeInput.PoliciesUpdated update) {
-                                policies.set(update.policies());
-                            }
-                        },
-                        (_, _) -> {});
-        return new RunningNode(kit.spawn(behavior), view, policies, statusRegistry);
-    }
-
-    private NodeSettings settings(String name) {
-        var file = directory.resolve(name + ".conf");
-        try {
-            Files.writeString(
-                    file,
-                    "selvedge.node { name = %s, data-dir = \"%s\", enrollment = /e, control-port = %d, lan.announce = off }"
-                            .formatted(
-                                    name, Files.createDirectories(directory.resolve(name)), port));
-        } catch (IOException full) {
-            throw new AssertionError(full);
-        }
-        return NodeSettings.load(file);
-    }
-
-    private static int freePort() {
-        try (var socket = new DatagramSocket(0)) {
-            return socket.getLocalPort();
-        } catch (IOException none) {
-            throw new AssertionError(none);
-        }
-    }
+  }
 }

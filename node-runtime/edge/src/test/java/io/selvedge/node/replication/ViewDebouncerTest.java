@@ -7,26 +7,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class ViewDebouncerTest {
-    private final ViewDebouncer debouncer = new ViewDebouncer();
+  private final ViewDebouncer debouncer = new ViewDebouncer();
 
-    @Test
-    void doesNotDelayOccasionalChanges() {
-        for (long now = 0; now < 600_000; now += 1_000) {
-            debouncer.stored(ViewDebouncer.PER_SECOND, now);
-            assertThat(debouncer.delay(10_000, now)).isZero();
-            debouncer.published(now);
-        }
+  @Test
+  void doesNotDelayOccasionalChanges() {
+    for (long now = 0; now < 600_000; now += 1_000) {
+      debouncer.stored(ViewDebouncer.PER_SECOND, now);
+      assertThat(debouncer.delay(10_000, now)).isZero();
+      debouncer.published(now);
     }
+  }
 
-    @Test
-    void delaysBulkUpdateOnlyInLargeFabricAndThenResets() {
-        debouncer.published(0);
-        debouncer.stored(100_000, 0);
+  @Test
+  void delaysBulkUpdateOnlyInLargeFabricAndThenResets() {
+    debouncer.published(0);
+    debouncer.stored(100_000, 0);
 
-        assertThat(debouncer.delay(20, 0)).isZero();
-        assertThat(debouncer.delay(1_000, 1_000)).hasSeconds(3);
-        assertThat(debouncer.delay(100_000, 0)).hasSeconds(5);
-        debouncer.published(8_000);
-        assertThat(debouncer.delay(1_000, 8_000)).isZero();
-    }
+    assertThat(debouncer.delay(20, 0)).isZero();
+    assertThat(debouncer.delay(1_000, 1_000)).hasSeconds(3);
+    assertThat(debouncer.delay(100_000, 0)).hasSeconds(5);
+    debouncer.published(8_000);
+    assertThat(debouncer.delay(1_000, 8_000)).isZero();
+  }
 }

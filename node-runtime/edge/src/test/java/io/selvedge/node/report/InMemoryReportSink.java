@@ -18,67 +18,67 @@ import java.util.concurrent.CompletionStage;
 
 /** An in-memory {@link ReportSink} that retains only the most recent reports. */
 public final class InMemoryReportSink implements ReportSink {
-    private final int max;
-    private final Map<Subject, ReceivedReportTracker> inboxes = new HashMap<>();
-    private final Deque<JournalEntry> journal = new ArrayDeque<>();
+  private final int max;
+  private final Map<Subject, ReceivedReportTracker> inboxes = new HashMap<>();
+  private final Deque<JournalEntry> journal = new ArrayDeque<>();
 
-    /**
-     * An entry of the in-memory journal: either a numbered report of a node, or a gap for earlier
-     * reports that the node no longer has.
-     */
-    public sealed interface JournalEntry {
-        Subject node();
+  /**
+   * An entry of the in-memory journal: either a numbered report of a node, or a gap for earlier
+   * reports that the node no longer has.
+   */
+  public sealed interface JournalEntry {
+    Subject node();
+  }
+
+  /**
+   * A report stored in memory. It is identified by its node, the epoch (the generation of the
+   * node's outbox) and its sequence number within that epoch.
+   */
+  public record Entry(Subject node, long epoch, long number, TimestampedReport timestamped)
+      implements JournalEntry {}
+
+  /**
+   * A gap in a node's report sequence, for reports that the node dropped before delivering them.
+   */
+  public record SequenceGap(Subject node, long epoch, ReceivedReportTracker.MissingRange missing)
+      implements JournalEntry {}
+
+  /** Creates a sink that retains at most the given number of entries. */
+  public InMemoryReportSink(int max) {
+    this.max = max;
+  }
+
+  /** Returns the retained entries, oldest first. */
+  public synchronized List<JournalEntry> journal() {
+    return new ArrayList<>(journal);
+  }
+
+  @Override
+  public synchronized CompletionStage<ReportAck> submit(
+      Subject node, ReportMessage.FromNode message) {
+    var inbox = inboxes.getOrDefault(node, ReceivedReportTracker.EMPTY);
+    var next =
+        switch (message) {
+          case ReportMessage.OpenEpoch hello -> inbox.open(hello);
+          case ReportMessage.Batch batch -> {
+            var taken = inbox.accept(batch);
+            append(node, batch.epoch(), taken);
+            yield taken.next();
+          }
+        };
+    inboxes.put(node, next);
+    return CompletableFuture.completedFuture(next.receipt(message));
+  }
+
+  private void append(Subject node, long epoch, ReceivedReportTracker.BatchAcceptResult taken) {
+    if (taken.missing() != null) {
+      journal.add(new SequenceGap(node, epoch, taken.missing()));
     }
-
-    /**
-     * A report stored in memory. It is identified by its node, the epoch (the generation of the
-     * node's outbox) and its sequence number within that epoch.
-     */
-    public record Entry(Subject node, long epoch, long number, TimestampedReport timestamped)
-            implements JournalEntry {}
-
-    /**
-     * A gap in a node's report sequence, for reports that the node dropped before delivering them.
-     */
-    public record SequenceGap(Subject node, long epoch, ReceivedReportTracker.MissingRange missing)
-            implements JournalEntry {}
-
-    /** Creates a sink that retains at most the given number of entries. */
-    public InMemoryReportSink(int max) {
-        this.max = max;
+    taken
+        .fresh()
+        .forEach(fresh -> journal.add(new Entry(node, epoch, fresh.number(), fresh.timestamped())));
+    while (journal.size() > max) {
+      journal.removeFirst();
     }
-
-    /** Returns the retained entries, oldest first. */
-    public synchronized List<JournalEntry> journal() {
-        return new ArrayList<>(journal);
-    }
-
-    @Override
-    public synchronized CompletionStage<ReportAck> submit(
-            Subject node, ReportMessage.FromNode message) {
-        var inbox = inboxes.getOrDefault(node, ReceivedReportTracker.EMPTY);
-        var next =
-                switch (message) {
-                    case ReportMessage.OpenEpoch hello -> inbox.open(hello);
-                    case ReportMessage.Batch batch -> {
-                        var taken = inbox.accept(batch);
-                        append(node, batch.epoch(), taken);
-                        yield taken.next();
-                    }
-                };
-        inboxes.put(node, next);
-        return CompletableFuture.completedFuture(next.receipt(message));
-    }
-
-    private void append(Subject node, long epoch, ReceivedReportTracker.BatchAcceptResult taken) {
-        if (taken.missing() != null) {
-            journal.add(new SequenceGap(node, epoch, taken.missing()));
-        }
-        taken.fresh()
-                .forEach(fresh ->
-                        journal.add(new Entry(node, epoch, fresh.number(), fresh.timestamped())));
-        while (journal.size() > max) {
-            journal.removeFirst();
-        }
-    }
+  }
 }

@@ -5,17 +5,15 @@ package io.selvedge.node.report;
 import java.util.List;
 
 class InMemoryReportSinkTest extends ReportSinkContract {
-    private final InMemoryReportSink sink = new InMemoryReportSink(100);
+  private final InMemoryReportSink sink = new InMemoryReportSink(100);
 
-    @Override
-    protected ReportSink sink() {
-        return sink;
-    }
+  @Override
+  protected ReportSink sink() {
+    return sink;
+  }
 
-    @Override
-    protected List<Long> journaled() {
-        return sink.journal().stream()
-                .map(each -> ((InMemoryReportSink.Entry) each).number())
-                .toList();
-    }
+  @Override
+  protected List<Long> journaled() {
+    return sink.journal().stream().map(each -> ((InMemoryReportSink.Entry) each).number()).toList();
+  }
 }

@@ -9,24 +9,24 @@ import java.util.List;
  * journaled.
  */
 public interface InspectableReportSink {
-    ReportSink sink();
+  ReportSink sink();
 
-    /** Returns the journaled entries, oldest first. */
-    List<InMemoryReportSink.JournalEntry> journal();
+  /** Returns the journaled entries, oldest first. */
+  List<InMemoryReportSink.JournalEntry> journal();
 
-    /** Returns an in-memory sink that never evicts entries. */
-    static InspectableReportSink ofMemory() {
-        var sink = new InMemoryReportSink(Integer.MAX_VALUE);
-        return new InspectableReportSink() {
-            @Override
-            public ReportSink sink() {
-                return sink;
-            }
+  /** Returns an in-memory sink that never evicts entries. */
+  static InspectableReportSink ofMemory() {
+    var sink = new InMemoryReportSink(Integer.MAX_VALUE);
+    return new InspectableReportSink() {
+      @Override
+      public ReportSink sink() {
+        return sink;
+      }
 
-            @Override
-            public List<InMemoryReportSink.JournalEntry> journal() {
-                return sink.journal();
-            }
-        };
-    }
+      @Override
+      public List<InMemoryReportSink.JournalEntry> journal() {
+        return sink.journal();
+      }
+    };
+  }
 }

@@ -16,39 +16,39 @@ import java.util.function.Predicate;
  * given predicate are dropped.
  */
 public final class MemoryNetwork implements DatagramTransport.Factory {
-    private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
-            new ConcurrentHashMap<>();
-    private final Predicate<Bytes> shouldDrop;
+  private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
+      new ConcurrentHashMap<>();
+  private final Predicate<Bytes> shouldDrop;
 
-    public MemoryNetwork(Predicate<Bytes> shouldDrop) {
-        this.shouldDrop = shouldDrop;
+  public MemoryNetwork(Predicate<Bytes> shouldDrop) {
+    this.shouldDrop = shouldDrop;
+  }
+
+  @Override
+  public DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received)
+      throws IOException {
+    if (listening.putIfAbsent(own, received) != null) {
+      throw new IOException("Address already in use");
     }
-
-    @Override
-    public DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received)
-            throws IOException {
-        if (listening.putIfAbsent(own, received) != null) {
-            throw new IOException("Address already in use");
+    var open = new AtomicBoolean(true);
+    return new DatagramTransport() {
+      @Override
+      public void send(IpAddress to, Bytes datagram) {
+        var listener = listening.get(to);
+        if (listener != null && open.get() && !shouldDrop.test(datagram)) {
+          // Deliver one datagram at a time, as a socket's single listener thread would.
+          synchronized (listener) {
+            listener.accept(own, datagram);
+          }
         }
-        var open = new AtomicBoolean(true);
-        return new DatagramTransport() {
-            @Override
-            public void send(IpAddress to, Bytes datagram) {
-                var listener = listening.get(to);
-                if (listener != null && open.get() && !shouldDrop.test(datagram)) {
-                    // Deliver one datagram at a time, as a socket's single listener thread would.
-                    synchronized (listener) {
-                        listener.accept(own, datagram);
-                    }
-                }
-            }
+      }
 
-            @Override
-            public void close() {
-                if (open.getAndSet(false)) {
-                    listening.remove(own);
-                }
-            }
-        };
-    }
+      @Override
+      public void close() {
+        if (open.getAndSet(false)) {
+          listening.remove(own);
+        }
+      }
+    };
+  }
 }

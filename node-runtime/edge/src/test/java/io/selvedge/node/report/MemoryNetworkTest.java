@@ -3,10 +3,10 @@
 package io.selvedge.node.report;
 
 class MemoryNetworkTest extends DatagramTransportContract {
-    private final MemoryNetwork network = new MemoryNetwork(_ -> false);
+  private final MemoryNetwork network = new MemoryNetwork(_ -> false);
 
-    @Override
-    DatagramTransport.Factory opener() {
-        return network;
-    }
+  @Override
+  DatagramTransport.Factory opener() {
+    return network;
+  }
 }

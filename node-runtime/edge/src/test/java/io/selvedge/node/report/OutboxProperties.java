@@ -4,8 +4,8 @@ package io.selvedge.node.report;
 
 /** Runs the outbox contract against an in-memory sink that never fails. */
 class OutboxProperties extends OutboxContract {
-    @Override
-    protected InspectableReportSink newSink(long seed) {
-        return InspectableReportSink.ofMemory();
-    }
+  @Override
+  protected InspectableReportSink newSink(long seed) {
+    return InspectableReportSink.ofMemory();
+  }
 }

@@ -37,141 +37,133 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the limits that protect the journal from nodes that are trusted but misbehave. */
 class ReportGatewayActorTest {
-    private static final Instant NOW = Instant.parse("2026-11-23T04:00:00Z");
-    private static final InstantSource CLOCK = InstantSource.fixed(NOW);
-    private static final int HELLOS = 1_000;
+  private static final Instant NOW = Instant.parse("2026-11-23T04:00:00Z");
+  private static final InstantSource CLOCK = InstantSource.fixed(NOW);
+  private static final int HELLOS = 1_000;
 
-    private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
-    private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", 3, 3);
-    private final AtomicInteger sinkCalls = new AtomicInteger();
-    private final AtomicInteger done = new AtomicInteger();
-    private final RecordingTransport recorder = new RecordingTransport();
+  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
+  private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", 3, 3);
+  private final AtomicInteger sinkCalls = new AtomicInteger();
+  private final AtomicInteger done = new AtomicInteger();
+  private final RecordingTransport recorder = new RecordingTransport();
 
-    @AfterEach
-    void shutDown() {
-        kit.shutdownTestKit();
+  @AfterEach
+  void shutDown() {
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void rateLimitsEpochRequestsPerNode() {
+    ReportSink sink =
+        (_, _) -> {
+          sinkCalls.incrementAndGet();
+          return CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
+        };
+    var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
+    gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
+
+    for (int nonce = 1; nonce <= HELLOS; nonce++) {
+      gateway.tell(hello(1, nonce));
     }
 
-    @Test
-    void rateLimitsEpochRequestsPerNode() {
-        ReportSink sink =
-                (_, _) -> {
-                    sinkCalls.incrementAndGet();
-                    return CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
-                };
-        var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
-        gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
+    await().atMost(Duration.ofSeconds(60)).until(() -> done.get() == HELLOS);
+    int acceptedDuringFlood = sinkCalls.get();
+    assertThat(acceptedDuringFlood).isBetween(1, HELLOS / 5);
+    gateway.tell(hello(2, 1));
+    await().atMost(Duration.ofSeconds(60)).until(() -> sinkCalls.get() == acceptedDuringFlood + 1);
+  }
 
-        for (int nonce = 1; nonce <= HELLOS; nonce++) {
-            gateway.tell(hello(1, nonce));
+  @ParameterizedTest
+  @CsvSource({"1, true, 1", "1, false, 5", "3, true, 1", "3, false, 5", "0, true, 5"})
+  void chargesQuotaPerReportExceptForFailedOrLocalBatches(
+      int node, boolean sinkSucceeds, int expectedSinkCalls) {
+    ReportSink sink =
+        (_, _) -> {
+          sinkCalls.incrementAndGet();
+          return sinkSucceeds
+              ? CompletableFuture.completedFuture(new ReportAck.Journaled(1, 0))
+              : CompletableFuture.failedFuture(new IllegalStateException("away"));
+        };
+    var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
+    gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
+    var report =
+        new TimestampedReport(
+            NOW,
+            HybridTimestamp.ZERO,
+            new Report.LostReportsPlaceholder(
+                Report.LostReportsPlaceholder.LossCause.DISK, 1, HybridTimestamp.ZERO));
+    var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
+
+    for (int sent = 1; sent <= 5; sent++) {
+      gateway.tell(
+          new ReportReceived(
+              hello(node, 0).from(), batch, DISCARDING_TRANSPORT, done::incrementAndGet));
+      int all = sent;
+      await().until(() -> done.get() == all);
+    }
+
+    assertThat(sinkCalls).hasValue(expectedSinkCalls);
+  }
+
+  /**
+   * Otherwise, all nodes would get a wrong fabric time until real time catches up with the earlier,
+   * wrong clock reading.
+   */
+  @Test
+  void sendsCorrectTimeAfterClockIsSetBack() {
+    ReportSink sink =
+        (_, _) -> CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
+    var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
+    var gateway =
+        kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get, CLOCK));
+    gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
+
+    gateway.tell(hello(1, 1, recorder));
+    await().until(() -> recorder.times.size() == 1);
+    wallClock.set(NOW);
+    gateway.tell(hello(1, 2, recorder));
+    await().until(() -> recorder.times.size() == 2);
+    assertThat(recorder.times).last().isEqualTo(new HybridTimestamp(NOW.toEpochMilli(), 0));
+  }
+
+  private ReportReceived hello(int node, long nonce) {
+    return hello(node, nonce, DISCARDING_TRANSPORT);
+  }
+
+  private ReportReceived hello(int node, long nonce, DatagramTransport transport) {
+    var from = new ReportRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
+    return new ReportReceived(from, new OpenEpoch(nonce, 0), transport, done::incrementAndGet);
+  }
+
+  /**
+   * A transport that records the time in each {@code EpochOpened} message that the gateway sends.
+   */
+  private static final class RecordingTransport implements DatagramTransport {
+    final List<HybridTimestamp> times = new CopyOnWriteArrayList<>();
+
+    @Override
+    public void send(IpAddress to, Bytes datagram) {
+      try {
+        var body =
+            SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram).open((_, _, _) -> true);
+        if (body != null && ReportMessageCodec.decode(body) instanceof EpochOpened welcome) {
+          times.add(welcome.now());
         }
-
-        await().atMost(Duration.ofSeconds(60)).until(() -> done.get() == HELLOS);
-        int acceptedDuringFlood = sinkCalls.get();
-        assertThat(acceptedDuringFlood).isBetween(1, HELLOS / 5);
-        gateway.tell(hello(2, 1));
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> sinkCalls.get() == acceptedDuringFlood + 1);
+      } catch (MalformedRecordException impossible) {
+        throw new AssertionError(impossible);
+      }
     }
 
-    @ParameterizedTest
-    @CsvSource({"1, true, 1", "1, false, 5", "3, true, 1", "3, false, 5", "0, true, 5"})
-    void chargesQuotaPerReportExceptForFailedOrLocalBatches(
-            int node, boolean sinkSucceeds, int expectedSinkCalls) {
-        ReportSink sink =
-                (_, _) -> {
-                    sinkCalls.incrementAndGet();
-                    return sinkSucceeds
-                            ? CompletableFuture.completedFuture(new ReportAck.Journaled(1, 0))
-                            : CompletableFuture.failedFuture(new IllegalStateException("away"));
-                };
-        var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
-        gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
-        var report =
-                new TimestampedReport(
-                        NOW,
-                        HybridTimestamp.ZERO,
-                        new Report.LostReportsPlaceholder(
-                                Report.LostReportsPlaceholder.LossCause.DISK,
-                                1,
-                                HybridTimestamp.ZERO));
-        var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
+    @Override
+    public void close() {}
+  }
 
-        for (int sent = 1; sent <= 5; sent++) {
-            gateway.tell(
-                    new ReportReceived(
-                            hello(node, 0).from(),
-                            batch,
-                            DISCARDING_TRANSPORT,
-                            done::incrementAndGet));
-            int all = sent;
-            await().until(() -> done.get() == all);
-        }
-
-        assertThat(sinkCalls).hasValue(expectedSinkCalls);
-    }
-
-    /**
-     * Otherwise, all nodes would get a wrong fabric time until real time catches up with the
-     * earlier, wrong clock reading.
-     */
-    @Test
-    void sendsCorrectTimeAfterClockIsSetBack() {
-        ReportSink sink =
-                (_, _) -> CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
-        var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
-        var gateway =
-                kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get, CLOCK));
-        gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
-
-        gateway.tell(hello(1, 1, recorder));
-        await().until(() -> recorder.times.size() == 1);
-        wallClock.set(NOW);
-        gateway.tell(hello(1, 2, recorder));
-        await().until(() -> recorder.times.size() == 2);
-        assertThat(recorder.times).last().isEqualTo(new HybridTimestamp(NOW.toEpochMilli(), 0));
-    }
-
-    private ReportReceived hello(int node, long nonce) {
-        return hello(node, nonce, DISCARDING_TRANSPORT);
-    }
-
-    private ReportReceived hello(int node, long nonce, DatagramTransport transport) {
-        var from = new ReportRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
-        return new ReportReceived(from, new OpenEpoch(nonce, 0), transport, done::incrementAndGet);
-    }
-
-    /**
-     * A transport that records the time in each {@code EpochOpened} message that the gateway sends.
-     */
-    private static final class RecordingTransport implements DatagramTransport {
-        final List<HybridTimestamp> times = new CopyOnWriteArrayList<>();
-
+  private static final DatagramTransport DISCARDING_TRANSPORT =
+      new DatagramTransport() {
         @Override
-        public void send(IpAddress to, Bytes datagram) {
-            try {
-                var body =
-                        SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram)
-                                .open((_, _, _) -> true);
-                if (body != null
-                        && ReportMessageCodec.decode(body) instanceof EpochOpened welcome) {
-                    times.add(welcome.now());
-                }
-            } catch (MalformedRecordException impossible) {
-                throw new AssertionError(impossible);
-            }
-        }
+        public void send(IpAddress to, Bytes datagram) {}
 
         @Override
         public void close() {}
-    }
-
-    private static final DatagramTransport DISCARDING_TRANSPORT =
-            new DatagramTransport() {
-                @Override
-                public void send(IpAddress to, Bytes datagram) {}
-
-                @Override
-                public void close() {}
-            };
+      };
 }

@@ -33,122 +33,121 @@ import org.jspecify.annotations.Nullable;
  * which is node 0. Their timers and clocks advance only during {@link #advanceUntil}.
  */
 public final class ReportingNodes implements AutoCloseable {
-    private static final OutboxSettings SETTINGS =
-            new OutboxSettings(
-                    1 << 20,
-                    1_090,
-                    16,
-                    Duration.ofMillis(100),
-                    Duration.ofSeconds(1),
-                    GossipRateLimitTier.AUTHORITY);
-    private static final int QUEUE_CAPACITY = 1_000;
-    private static final Duration STEP = Duration.ofSeconds(1);
+  private static final OutboxSettings SETTINGS =
+      new OutboxSettings(
+          1 << 20,
+          1_090,
+          16,
+          Duration.ofMillis(100),
+          Duration.ofSeconds(1),
+          GossipRateLimitTier.AUTHORITY);
+  private static final int QUEUE_CAPACITY = 1_000;
+  private static final Duration STEP = Duration.ofSeconds(1);
 
-    private final ActorTestKit kit =
-            ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load("fabric")));
-    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
-    private final SmallFabric fabric;
-    private final DatagramTransport.Factory network;
-    private long starts;
+  private final ActorTestKit kit =
+      ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load("fabric")));
+  private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+  private final SmallFabric fabric;
+  private final DatagramTransport.Factory network;
+  private long starts;
 
-    public ReportingNodes(SmallFabric fabric, DatagramTransport.Factory network) {
-        this.fabric = fabric;
-        this.network = network;
+  public ReportingNodes(SmallFabric fabric, DatagramTransport.Factory network) {
+    this.fabric = fabric;
+    this.network = network;
+  }
+
+  /**
+   * A running reports actor with its input queue, its status registry, and the inputs that the
+   * actor has sent to the node core.
+   */
+  public record RunningReporter(
+      ActorRef<ReportsActor.Command> actor,
+      ReportQueue queue,
+      StatusRegistry statusRegistry,
+      Queue<NodeInput> inputs) {
+    public void report(List<Report> reports) {
+      queue.offer(reports);
     }
 
-    /**
-     * A running reports actor with its input queue, its status registry, and the inputs that the
-     * actor has sent to the node core.
-     */
-    public record RunningReporter(
-            ActorRef<ReportsActor.Command> actor,
-            ReportQueue queue,
-            StatusRegistry statusRegistry,
-            Queue<NodeInput> inputs) {
-        public void report(List<Report> reports) {
-            queue.offer(reports);
-        }
-
-        int depth() {
-            var status = statusRegistry.reports().outbox();
-            return status == null ? 0 : status.depth();
-        }
-
-        public boolean isEmpty() {
-            var status = statusRegistry.reports().outbox();
-            return status != null && status.epoch() > 0 && status.depth() == 0;
-        }
+    int depth() {
+      var status = statusRegistry.reports().outbox();
+      return status == null ? 0 : status.depth();
     }
 
-    RunningReporter start(
-            int node, InMemoryFileStorage disk, RecordSigner signer, @Nullable ReportSink sink) {
-        return start(node, disk, signer, sink, new ReportQueue(QUEUE_CAPACITY));
+    public boolean isEmpty() {
+      var status = statusRegistry.reports().outbox();
+      return status != null && status.epoch() > 0 && status.depth() == 0;
     }
+  }
 
-    /**
-     * Starts a reports actor with an existing queue, which may contain reports that an earlier
-     * actor did not process.
-     */
-    public RunningReporter start(
-            int node,
-            InMemoryFileStorage disk,
-            RecordSigner signer,
-            @Nullable ReportSink sink,
-            ReportQueue queue) {
-        var statusRegistry = new StatusRegistry();
-        var inputs = new ConcurrentLinkedQueue<NodeInput>();
-        statusRegistry
-                .problems()
-                .setListener((fault, resolved) ->
-                        queue.offer(
-                                new Report.Fault(
-                                        fault.code(), resolved, ReportCause.of(fault.toString()))));
-        var actor =
-                kit.spawn(
-                        ReportsActor.create(
-                                new ReportsActor.Dependencies(
-                                        SmallFabric.subject(node),
-                                        signer,
-                                        disk,
-                                        SETTINGS,
-                                        queue,
-                                        new RejectionCounter(),
-                                        network,
-                                        sink,
-                                        statusRegistry,
-                                        inputs::add,
-                                        now::get,
-                                        now::get,
-                                        1_000L * ++starts)));
-        actor.tell(new ReportsActor.UpdateView(fabric.view()));
-        actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
-        actor.tell(
-                new ReportsActor.UpdateReachablePeers(
-                        new TreeSet<>(Set.of(SmallFabric.subject(0)))));
-        return new RunningReporter(actor, queue, statusRegistry, inputs);
-    }
+  RunningReporter start(
+      int node, InMemoryFileStorage disk, RecordSigner signer, @Nullable ReportSink sink) {
+    return start(node, disk, signer, sink, new ReportQueue(QUEUE_CAPACITY));
+  }
 
-    /** Advances the time in steps until the condition is true. */
-    public void advanceUntil(Callable<Boolean> condition) {
-        await().atMost(Duration.ofMinutes(1))
-                .pollInterval(Duration.ofMillis(10))
-                .until(() -> {
-                    if (condition.call()) {
-                        return true;
-                    }
-                    now.updateAndGet(before -> before.plus(STEP));
-                    ManualTime.get(kit.system()).timePasses(STEP);
-                    return false;
-                });
-    }
+  /**
+   * Starts a reports actor with an existing queue, which may contain reports that an earlier actor
+   * did not process.
+   */
+  public RunningReporter start(
+      int node,
+      InMemoryFileStorage disk,
+      RecordSigner signer,
+      @Nullable ReportSink sink,
+      ReportQueue queue) {
+    var statusRegistry = new StatusRegistry();
+    var inputs = new ConcurrentLinkedQueue<NodeInput>();
+    statusRegistry
+        .problems()
+        .setListener((fault, resolved) ->
+            queue.offer(
+                new Report.Fault(fault.code(), resolved, ReportCause.of(fault.toString()))));
+    var actor =
+        kit.spawn(
+            ReportsActor.create(
+                new ReportsActor.Dependencies(
+                    SmallFabric.subject(node),
+                    signer,
+                    disk,
+                    SETTINGS,
+                    queue,
+                    new RejectionCounter(),
+                    network,
+                    sink,
+                    statusRegistry,
+                    inputs::add,
+                    now::get,
+                    now::get,
+                    1_000L * ++starts)));
+    actor.tell(new ReportsActor.UpdateView(fabric.view()));
+    actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
+    actor.tell(
+        new ReportsActor.UpdateReachablePeers(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
+    return new RunningReporter(actor, queue, statusRegistry, inputs);
+  }
 
-    /** Stops the actor and waits until it has terminated. */
-    public void stop(RunningReporter reporter) {
-        kit.stop(reporter.actor());
-    }
+  /** Advances the time in steps until the condition is true. */
+  public void advanceUntil(Callable<Boolean> condition) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> {
+          if (condition.call()) {
+            return true;
+          }
+          now.updateAndGet(before -> before.plus(STEP));
+          ManualTime.get(kit.system()).timePasses(STEP);
+          return false;
+        });
+  }
 
-    @Override
-    public void close() {
-        kit.shutdownTestKit();
-    }
+  /** Stops the actor and waits until it has terminated. */
+  public void stop(RunningReporter reporter) {
+    kit.stop(reporter.actor());
+  }
+
+  @Override
+  public void close() {
+    kit.shutdownTestKit();
+  }
 }

@@ -19,46 +19,42 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DnsSettingsTest {
-    @Test
-    void defaultsToFabEdgeDnsAddress() {
-        var settings = parse("");
+  @Test
+  void defaultsToFabEdgeDnsAddress() {
+    var settings = parse("");
 
-        assertThat(settings.addresses()).containsExactly(IpAddress.parse("169.254.25.10"));
-        assertThat(settings.server().resolve())
-                .isEqualTo(
-                        new ResolverSettings(
-                                new ZoneSettings(
-                                        DomainName.parse("cluster.local"),
-                                        30,
-                                        settings.addresses()),
-                                Map.of(),
-                                Duration.ofDays(3),
-                                false,
-                                0,
-                                200));
-        assertThat(parse("enabled = off").addresses()).isEmpty();
-    }
+    assertThat(settings.addresses()).containsExactly(IpAddress.parse("169.254.25.10"));
+    assertThat(settings.server().resolve())
+        .isEqualTo(
+            new ResolverSettings(
+                new ZoneSettings(DomainName.parse("cluster.local"), 30, settings.addresses()),
+                Map.of(),
+                Duration.ofDays(3),
+                false,
+                0,
+                200));
+    assertThat(parse("enabled = off").addresses()).isEmpty();
+  }
 
-    @Test
-    void parsesUpstreamsWithAndWithoutPort() {
-        assertThat(
-                        parse(
-                                        "forwards = [{ zone = \".\", to = [\"10.0.0.1\", \"[fd00::1]:5353\"] }]")
-                                .server()
-                                .resolve()
-                                .forwards())
-                .containsExactly(
-                        Map.entry(
-                                DomainName.ROOT,
-                                List.of(
-                                        new InetSocketAddress("10.0.0.1", 53),
-                                        new InetSocketAddress("fd00::1", 5353))));
-    }
+  @Test
+  void parsesUpstreamsWithAndWithoutPort() {
+    assertThat(
+            parse("forwards = [{ zone = \".\", to = [\"10.0.0.1\", \"[fd00::1]:5353\"] }]")
+                .server()
+                .resolve()
+                .forwards())
+        .containsExactly(
+            Map.entry(
+                DomainName.ROOT,
+                List.of(
+                    new InetSocketAddress("10.0.0.1", 53),
+                    new InetSocketAddress("fd00::1", 5353))));
+  }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
 """
 addresses = ["127.0.0.1"]                                       | dns.addresses: pods cannot send DNS queries to 127.0.0.1
 domain = "a..b"                                                 | dns.domain: invalid domain name 'a..b'
@@ -70,17 +66,16 @@ forwards = [{ zone = svc.cluster.local, to = ["10.0.0.1"] }]    | dns.forwards: 
 fallback = peer                                                 | dns.fallback: 'peer' is not supported
 global.port = 70000                                             | dns.global.port must be from 0 to 65535
 """)
-    void reportsInvalidSetting(String setting, String expectedMessage) {
-        assertThatThrownBy(() -> parse(setting))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("selvedge.node." + expectedMessage);
-    }
+  void reportsInvalidSetting(String setting, String expectedMessage) {
+    assertThatThrownBy(() -> parse(setting))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("selvedge.node." + expectedMessage);
+  }
 
-    private static DnsSettings parse(String overrides) {
-        return DnsSettings.of(
-                ConfigFactory.load(
-                                ConfigFactory.parseString(
-                                        "selvedge.node.dns { %s }".formatted(overrides)))
-                        .getConfig("selvedge.node"));
-    }
+  private static DnsSettings parse(String overrides) {
+    return DnsSettings.of(
+        ConfigFactory.load(
+                ConfigFactory.parseString("selvedge.node.dns { %s }".formatted(overrides)))
+            .getConfig("selvedge.node"));
+  }
 }

@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class CapacityTest {
-    @Test
-    void warnsAtFourFifthsAndNamesTheRemedy() {
-        assertThat(new Capacity(799, 1_000, 399, 500).warning()).isNull();
-        assertThat(new Capacity(800, 1_000, 0, 500).warning()).asString().contains("more memory");
-        assertThat(new Capacity(500, 1_000, 400, 500).warning())
-                .asString()
-                .contains("connectorWorkers");
-        assertThat(new Capacity(5_000, 10_000, 3_200, 4_000).warning())
-                .asString()
-                .contains("add connectors")
-                .doesNotContain("connectorWorkers");
-    }
+  @Test
+  void warnsAtFourFifthsAndNamesTheRemedy() {
+    assertThat(new Capacity(799, 1_000, 399, 500).warning()).isNull();
+    assertThat(new Capacity(800, 1_000, 0, 500).warning()).asString().contains("more memory");
+    assertThat(new Capacity(500, 1_000, 400, 500).warning())
+        .asString()
+        .contains("connectorWorkers");
+    assertThat(new Capacity(5_000, 10_000, 3_200, 4_000).warning())
+        .asString()
+        .contains("add connectors")
+        .doesNotContain("connectorWorkers");
+  }
 }

@@ -11,29 +11,19 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PlanningFaultReporterTest {
-    private static final HostNetworkSettings WITHOUT_IPV6 =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    0,
-                    false,
-                    false,
-                    List.of());
+  private static final HostNetworkSettings WITHOUT_IPV6 =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false, List.of());
 
-    @Test
-    void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {
-        var problems = new ActiveProblems();
-        var configFaults = new PlanningFaultReporter(problems);
-        var fabric = new SmallFabric("fd71::/64", 1);
-        var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
-        configFaults.checkAddress(fabric.view(), planWithoutIpv6);
-        assertThat(problems.faults().get("address")).contains("IPv6 is disabled", "disable_ipv6=0");
-        configFaults.checkAddress(fabric.view(), fabric.plan(1));
-        assertThat(problems.faults()).isEmpty();
-    }
+  @Test
+  void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {
+    var problems = new ActiveProblems();
+    var configFaults = new PlanningFaultReporter(problems);
+    var fabric = new SmallFabric("fd71::/64", 1);
+    var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
+    configFaults.checkAddress(fabric.view(), planWithoutIpv6);
+    assertThat(problems.faults().get("address")).contains("IPv6 is disabled", "disable_ipv6=0");
+    configFaults.checkAddress(fabric.view(), fabric.plan(1));
+    assertThat(problems.faults()).isEmpty();
+  }
 }

@@ -9,26 +9,26 @@ import io.selvedge.paths.PathHealth;
 import org.junit.jupiter.api.Test;
 
 class StatusRegistryTest {
-    private static final int UNKNOWN_NODE = 7;
+  private static final int UNKNOWN_NODE = 7;
 
-    /**
-     * A node without a grant has no tunnel that could be down, but the node must not be reported as
-     * healthy.
-     */
-    @Test
-    void reportsDegradedWhenNodeHasNoGrant() {
-        var fabric = new SmallFabric("127.0.89.0/24", 2);
-        var statusRegistry = new StatusRegistry();
-        var emptyPlan = fabric.plan(UNKNOWN_NODE);
-        statusRegistry.publish(new StatusRegistry.LastReconcileResult(emptyPlan, true));
+  /**
+   * A node without a grant has no tunnel that could be down, but the node must not be reported as
+   * healthy.
+   */
+  @Test
+  void reportsDegradedWhenNodeHasNoGrant() {
+    var fabric = new SmallFabric("127.0.89.0/24", 2);
+    var statusRegistry = new StatusRegistry();
+    var emptyPlan = fabric.plan(UNKNOWN_NODE);
+    statusRegistry.publish(new StatusRegistry.LastReconcileResult(emptyPlan, true));
 
-        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
+    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
 
-        assertThat(statusRegistry.health()).isEqualTo(PathHealth.DEGRADED);
-        assertThat(statusRegistry.problems().faults().get("grant")).contains("new invitation");
+    assertThat(statusRegistry.health()).isEqualTo(PathHealth.DEGRADED);
+    assertThat(statusRegistry.problems().faults().get("grant")).contains("new invitation");
 
-        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
+    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
 
-        assertThat(statusRegistry.problems().all()).isEmpty();
-    }
+    assertThat(statusRegistry.problems().all()).isEmpty();
+  }
 }

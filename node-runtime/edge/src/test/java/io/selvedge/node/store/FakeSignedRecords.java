@@ -22,48 +22,48 @@ import java.util.List;
  * than a real signature.
  */
 final class FakeSignedRecords {
-    private static final RecordPublicKey WRITER = new RecordPublicKey(Bytes.of(new byte[32]));
+  private static final RecordPublicKey WRITER = new RecordPublicKey(Bytes.of(new byte[32]));
 
-    private FakeSignedRecords() {}
+  private FakeSignedRecords() {}
 
-    static SignedRecord record(int subject, int version) {
-        return record(subject, version, 500);
+  static SignedRecord record(int subject, int version) {
+    return record(subject, version, 500);
+  }
+
+  /**
+   * Returns a record with the given subject and version. Different ports produce conflicting
+   * records for the same version.
+   */
+  static SignedRecord record(int subject, int version, int port) {
+    var payload = new Payload.Endpoint(List.of(), port, 1);
+    var recordSubject = new Subject("beijing", "n" + subject);
+    var header =
+        new RecordHeader(
+            payload.type(),
+            recordSubject,
+            WRITER,
+            new Scope.OfNode(recordSubject),
+            new RecordVersion(0, version));
+    var body = RecordCodec.body(header, RecordCodec.payload(payload));
+    try {
+      return SignedRecord.parse(RecordCodec.record(body, signature(body)));
+    } catch (MalformedRecordException impossible) {
+      throw new AssertionError(impossible);
     }
+  }
 
-    /**
-     * Returns a record with the given subject and version. Different ports produce conflicting
-     * records for the same version.
-     */
-    static SignedRecord record(int subject, int version, int port) {
-        var payload = new Payload.Endpoint(List.of(), port, 1);
-        var recordSubject = new Subject("beijing", "n" + subject);
-        var header =
-                new RecordHeader(
-                        payload.type(),
-                        recordSubject,
-                        WRITER,
-                        new Scope.OfNode(recordSubject),
-                        new RecordVersion(0, version));
-        var body = RecordCodec.body(header, RecordCodec.payload(payload));
-        try {
-            return SignedRecord.parse(RecordCodec.record(body, signature(body)));
-        } catch (MalformedRecordException impossible) {
-            throw new AssertionError(impossible);
-        }
-    }
+  static boolean isSigned(SignedRecord record) {
+    return record.signature().equals(signature(record.body()));
+  }
 
-    static boolean isSigned(SignedRecord record) {
-        return record.signature().equals(signature(record.body()));
+  private static Bytes signature(Bytes body) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(body.toArray());
+      byte[] signature = Arrays.copyOf(hash, RecordCodec.SIGNATURE_SIZE);
+      System.arraycopy(hash, 0, signature, hash.length, hash.length);
+      return Bytes.of(signature);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new AssertionError(impossible);
     }
-
-    private static Bytes signature(Bytes body) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(body.toArray());
-            byte[] signature = Arrays.copyOf(hash, RecordCodec.SIGNATURE_SIZE);
-            System.arraycopy(hash, 0, signature, hash.length, hash.length);
-            return Bytes.of(signature);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError(impossible);
-        }
-    }
+  }
 }

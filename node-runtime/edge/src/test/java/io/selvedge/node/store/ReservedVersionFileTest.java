@@ -13,26 +13,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReservedVersionFileTest {
-    @TempDir private Path directory = Path.of("");
+  @TempDir private Path directory = Path.of("");
 
-    @Test
-    void startsAtFirstVersion() throws IOException {
-        assertThat(open().reserved()).isEqualTo(ReservedVersionFile.FIRST);
-    }
+  @Test
+  void startsAtFirstVersion() throws IOException {
+    assertThat(open().reserved()).isEqualTo(ReservedVersionFile.FIRST);
+  }
 
-    @Test
-    void persistsReservedVersion() throws IOException {
-        open().reserve(new RecordVersion(3, 64));
-        assertThat(open().reserved()).isEqualTo(new RecordVersion(3, 64));
-    }
+  @Test
+  void persistsReservedVersion() throws IOException {
+    open().reserve(new RecordVersion(3, 64));
+    assertThat(open().reserved()).isEqualTo(new RecordVersion(3, 64));
+  }
 
-    @Test
-    void rejectsCorruptFileWithRecoveryHint() throws IOException {
-        Files.writeString(directory.resolve("sequence"), "x");
-        assertThatThrownBy(this::open).hasMessageContaining("write a version to it that is higher");
-    }
+  @Test
+  void rejectsCorruptFileWithRecoveryHint() throws IOException {
+    Files.writeString(directory.resolve("sequence"), "x");
+    assertThatThrownBy(this::open).hasMessageContaining("write a version to it that is higher");
+  }
 
-    private ReservedVersionFile open() throws IOException {
-        return ReservedVersionFile.open(directory.resolve("sequence"));
-    }
+  private ReservedVersionFile open() throws IOException {
+    return ReservedVersionFile.open(directory.resolve("sequence"));
+  }
 }

@@ -28,62 +28,62 @@ import org.junit.jupiter.api.io.TempDir;
  * takes. Use {@code -Dstart.records=10000} for meaningful timings.
  */
 class StartFromDiskTest {
-    private static final int RECORDS = Integer.getInteger("start.records", 1_000);
+  private static final int RECORDS = Integer.getInteger("start.records", 1_000);
 
-    private final AtomicInteger verified = new AtomicInteger();
+  private final AtomicInteger verified = new AtomicInteger();
 
-    @TempDir Path directory;
+  @TempDir Path directory;
 
-    @Test
-    void verifiesSignaturesOnlyWhenStoreKeyIsLost() throws IOException {
-        try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
-            file.append(records());
-        }
-        start("HMACs");
-        assertThat(verified).hasValue(0);
-
-        DirectoryFileStorage.at(directory).delete(StoreHmacKey.NAME);
-        start("signatures");
-        assertThat(verified).hasValue(RECORDS);
-
-        start("HMACs (warm)");
-        assertThat(verified).hasValue(RECORDS);
+  @Test
+  void verifiesSignaturesOnlyWhenStoreKeyIsLost() throws IOException {
+    try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
+      file.append(records());
     }
+    start("HMACs");
+    assertThat(verified).hasValue(0);
 
-    private void start(String verifiedBy) throws IOException {
-        long startNanos = System.nanoTime();
-        try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
-            long opened = System.nanoTime();
-            assertThat(file.load().records()).hasSize(RECORDS);
-            System.out.printf(
-                    "%d records by %s: opened in %d ms, loaded in %d ms%n",
-                    RECORDS,
-                    verifiedBy,
-                    (opened - startNanos) / 1_000_000,
-                    (System.nanoTime() - opened) / 1_000_000);
-        }
-    }
+    DirectoryFileStorage.at(directory).delete(StoreHmacKey.NAME);
+    start("signatures");
+    assertThat(verified).hasValue(RECORDS);
 
-    private Predicate<SignedRecord> verifier() {
-        var verifier = new RecordVerifier();
-        return record -> {
-            verified.incrementAndGet();
-            return verifier.test(record);
-        };
-    }
+    start("HMACs (warm)");
+    assertThat(verified).hasValue(RECORDS);
+  }
 
-    private static List<SignedRecord> records() {
-        var keys = RecordKeyPair.generate(new SecureRandom());
-        var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
-        return IntStream.range(0, RECORDS)
-                .mapToObj(number -> {
-                    var subject = new Subject("beijing", "n" + number);
-                    return signer.sign(
-                            subject,
-                            new Scope.OfNode(subject),
-                            new RecordVersion(1, 1),
-                            new Payload.Endpoint(List.of(), 500, 1));
-                })
-                .toList();
+  private void start(String verifiedBy) throws IOException {
+    long startNanos = System.nanoTime();
+    try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
+      long opened = System.nanoTime();
+      assertThat(file.load().records()).hasSize(RECORDS);
+      System.out.printf(
+          "%d records by %s: opened in %d ms, loaded in %d ms%n",
+          RECORDS,
+          verifiedBy,
+          (opened - startNanos) / 1_000_000,
+          (System.nanoTime() - opened) / 1_000_000);
     }
+  }
+
+  private Predicate<SignedRecord> verifier() {
+    var verifier = new RecordVerifier();
+    return record -> {
+      verified.incrementAndGet();
+      return verifier.test(record);
+    };
+  }
+
+  private static List<SignedRecord> records() {
+    var keys = RecordKeyPair.generate(new SecureRandom());
+    var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
+    return IntStream.range(0, RECORDS)
+        .mapToObj(number -> {
+          var subject = new Subject("beijing", "n" + number);
+          return signer.sign(
+              subject,
+              new Scope.OfNode(subject),
+              new RecordVersion(1, 1),
+              new Payload.Endpoint(List.of(), 500, 1));
+        })
+        .toList();
+  }
 }

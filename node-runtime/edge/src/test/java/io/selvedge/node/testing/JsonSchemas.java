@@ -10,25 +10,24 @@ import java.util.List;
 
 /** Validates JSON documents against the schemas that ship with Selvedge. */
 public final class JsonSchemas {
-    private JsonSchemas() {}
+  private JsonSchemas() {}
 
-    /** Returns the document's schema violations, or an empty list if the document is valid. */
-    public static List<String> violations(String schema, String document) {
-        var stream = JsonSchemas.class.getResourceAsStream("/io/selvedge/schema/" + schema);
-        if (stream == null) {
-            throw new AssertionError("schema not found: " + schema);
-        }
-        return JsonSchemaFactory.getInstance(
-                        SpecVersion.VersionFlag.V202012,
-                        factory ->
-                                factory.schemaMappers(mappers ->
-                                        mappers.mapPrefix(
-                                                "https://selvedge.io/schema/",
-                                                "classpath:io/selvedge/schema/")))
-                .getSchema(stream)
-                .validate(document, InputFormat.JSON)
-                .stream()
-                .map(ValidationMessage::getMessage)
-                .toList();
+  /** Returns the document's schema violations, or an empty list if the document is valid. */
+  public static List<String> violations(String schema, String document) {
+    var stream = JsonSchemas.class.getResourceAsStream("/io/selvedge/schema/" + schema);
+    if (stream == null) {
+      throw new AssertionError("schema not found: " + schema);
     }
+    return JsonSchemaFactory.getInstance(
+            SpecVersion.VersionFlag.V202012,
+            factory ->
+                factory.schemaMappers(mappers ->
+                    mappers.mapPrefix(
+                        "https://selvedge.io/schema/", "classpath:io/selvedge/schema/")))
+        .getSchema(stream)
+        .validate(document, InputFormat.JSON)
+        .stream()
+        .map(ValidationMessage::getMessage)
+        .toList();
+  }
 }

@@ -44,218 +44,198 @@ import java.util.stream.IntStream;
  * nodes can exchange real datagrams.
  */
 public final class SmallFabric {
-    public static final HostNetworkSettings DEFAULTS =
-            new HostNetworkSettings(
-                    "ipsec0",
-                    "ipsec1",
-                    "selvedge0",
-                    "cni0",
-                    7946,
-                    7948,
-                    2551,
-                    2552,
-                    true,
-                    false,
-                    List.of());
+  public static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 2552, true, false, List.of());
 
-    private static final SecureRandom RANDOM = new SecureRandom();
+  private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final Cidr prefix;
-    private final int connector;
-    private final Set<Integer> spares = new TreeSet<>();
-    private final RecordSigner authority = signer(RecordKeyPair.generate(RANDOM));
-    private final List<RecordKeyPair> keys = new ArrayList<>();
-    private final List<IkeKeys> ikeKeys = new ArrayList<>();
-    private final List<SignedRecord> records = new ArrayList<>();
-    private long sequence;
+  private final Cidr prefix;
+  private final int connector;
+  private final Set<Integer> spares = new TreeSet<>();
+  private final RecordSigner authority = signer(RecordKeyPair.generate(RANDOM));
+  private final List<RecordKeyPair> keys = new ArrayList<>();
+  private final List<IkeKeys> ikeKeys = new ArrayList<>();
+  private final List<SignedRecord> records = new ArrayList<>();
+  private long sequence;
 
-    /**
-     * Creates and signs all records of the fabric.
-     *
-     * @param prefix the prefix of the fabric addresses; use a different subnet of 127.0.0.0/8 in
-     *     each test
-     */
-    public SmallFabric(String prefix, int edges) {
-        this(prefix, edges, 0);
+  /**
+   * Creates and signs all records of the fabric.
+   *
+   * @param prefix the prefix of the fabric addresses; use a different subnet of 127.0.0.0/8 in each
+   *     test
+   */
+  public SmallFabric(String prefix, int edges) {
+    this(prefix, edges, 0);
+  }
+
+  /**
+   * Creates a fabric in which the node with index {@code connector} is a second connector instead
+   * of an edge node.
+   */
+  public SmallFabric(String prefix, int edges, int connector) {
+    this.connector = connector;
+    this.prefix = Cidr.parse(prefix);
+    for (int node = 0; node <= edges; node++) {
+      keys.add(RecordKeyPair.generate(RANDOM));
+      ikeKeys.add(IkeKeys.generate(RANDOM));
     }
-
-    /**
-     * Creates a fabric in which the node with index {@code connector} is a second connector instead
-     * of an edge node.
-     */
-    public SmallFabric(String prefix, int edges, int connector) {
-        this.connector = connector;
-        this.prefix = Cidr.parse(prefix);
-        for (int node = 0; node <= edges; node++) {
-            keys.add(RecordKeyPair.generate(RANDOM));
-            ikeKeys.add(IkeKeys.generate(RANDOM));
-        }
-        setCloudNetwork(CloudNetwork.NONE);
-        for (int node = 0; node <= edges; node++) {
-            publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
-        }
-        setCommunityMembers(IntStream.rangeClosed(1, edges).toArray());
-        for (int node = 0; node <= edges; node++) {
-            var endpoint =
-                    new Payload.Endpoint(
-                            List.of(
-                                    IpAddress.parse(
-                                            "192.168.%d.%d"
-                                                    .formatted(
-                                                            50 + (10 + node) / 256,
-                                                            (10 + node) % 256))),
-                            500,
-                            1);
-            records.add(
-                    signer(keys.get(node))
-                            .sign(
-                                    subject(node),
-                                    new Scope.OfNode(subject(node)),
-                                    new RecordVersion(1, 1),
-                                    endpoint));
-        }
+    setCloudNetwork(CloudNetwork.NONE);
+    for (int node = 0; node <= edges; node++) {
+      publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
     }
-
-    /**
-     * Publishes a new version of the Community record, signed by the authority, with the given edge
-     * nodes as members.
-     */
-    public void setCommunityMembers(int... edges) {
-        records.removeIf(record -> record.scope() instanceof Scope.OfCommunity);
-        var members = new TreeSet<Subject>();
-        for (int node : edges) {
-            members.add(subject(node));
-        }
-        publish(
-                new Subject("beijing", "community:line"),
-                new Scope.OfCommunity("line"),
-                new Payload.Community("line", members));
+    setCommunityMembers(IntStream.rangeClosed(1, edges).toArray());
+    for (int node = 0; node <= edges; node++) {
+      var endpoint =
+          new Payload.Endpoint(
+              List.of(
+                  IpAddress.parse(
+                      "192.168.%d.%d".formatted(50 + (10 + node) / 256, (10 + node) % 256))),
+              500,
+              1);
+      records.add(
+          signer(keys.get(node))
+              .sign(
+                  subject(node),
+                  new Scope.OfNode(subject(node)),
+                  new RecordVersion(1, 1),
+                  endpoint));
     }
+  }
 
-    public static Subject subject(int node) {
-        return new Subject("beijing", "uid-" + node);
+  /**
+   * Publishes a new version of the Community record, signed by the authority, with the given edge
+   * nodes as members.
+   */
+  public void setCommunityMembers(int... edges) {
+    records.removeIf(record -> record.scope() instanceof Scope.OfCommunity);
+    var members = new TreeSet<Subject>();
+    for (int node : edges) {
+      members.add(subject(node));
     }
+    publish(
+        new Subject("beijing", "community:line"),
+        new Scope.OfCommunity("line"),
+        new Payload.Community("line", members));
+  }
 
-    public IpAddress address(int node) {
-        return prefix.address(10 + node);
-    }
+  public static Subject subject(int node) {
+    return new Subject("beijing", "uid-" + node);
+  }
 
-    public List<SignedRecord> records() {
-        return List.copyOf(records);
-    }
+  public IpAddress address(int node) {
+    return prefix.address(10 + node);
+  }
 
-    /**
-     * Returns the records that a node receives at enrollment: the fabric settings and the grants,
-     * without Communities or endpoints.
-     */
-    public List<SignedRecord> enrollmentRecords() {
-        return records.subList(0, 1 + keys.size());
-    }
+  public List<SignedRecord> records() {
+    return List.copyOf(records);
+  }
 
-    public RecordSigner signer(int node) {
-        return signer(keys.get(node));
-    }
+  /**
+   * Returns the records that a node receives at enrollment: the fabric settings and the grants,
+   * without Communities or endpoints.
+   */
+  public List<SignedRecord> enrollmentRecords() {
+    return records.subList(0, 1 + keys.size());
+  }
 
-    public NodeIdentity identity(int node, Path ikeKeyFile) {
-        return new NodeIdentity(
-                subject(node),
-                grant(node),
-                authority.key(),
-                signer(node),
-                ikeKeyFile,
-                enrollmentRecords());
-    }
+  public RecordSigner signer(int node) {
+    return signer(keys.get(node));
+  }
 
-    public View view() {
-        var statements = records.stream().flatMap(record -> record.decode().stream()).toList();
-        return View.of(statements, authority.key());
-    }
+  public NodeIdentity identity(int node, Path ikeKeyFile) {
+    return new NodeIdentity(
+        subject(node), grant(node), authority.key(), signer(node), ikeKeyFile, enrollmentRecords());
+  }
 
-    public Plan plan(int node) {
-        return Planner.plan(subject(node), view(), DEFAULTS);
-    }
+  public View view() {
+    var statements = records.stream().flatMap(record -> record.decode().stream()).toList();
+    return View.of(statements, authority.key());
+  }
 
-    /** Publishes the settings of the fabric, with the given network of the cloud nodes. */
-    public void setCloudNetwork(CloudNetwork cloud) {
-        records.removeIf(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
-        publish(
-                new Subject("beijing", "fabric"),
-                new Scope.Fabric(),
-                new Payload.FabricSettings(
-                        "beijing",
-                        cidrs("10.244.0.0/16"),
-                        cidrs("10.96.0.0/16"),
-                        prefix,
-                        new TreeMap<>(Map.of(subject(0), List.of(IpAddress.parse("10.99.1.2")))),
-                        1400,
-                        cloud,
-                        ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT,
-                        false));
-    }
+  public Plan plan(int node) {
+    return Planner.plan(subject(node), view(), DEFAULTS);
+  }
 
-    public RecordSigner authority() {
-        return authority;
-    }
+  /** Publishes the settings of the fabric, with the given network of the cloud nodes. */
+  public void setCloudNetwork(CloudNetwork cloud) {
+    records.removeIf(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
+    publish(
+        new Subject("beijing", "fabric"),
+        new Scope.Fabric(),
+        new Payload.FabricSettings(
+            "beijing",
+            cidrs("10.244.0.0/16"),
+            cidrs("10.96.0.0/16"),
+            prefix,
+            new TreeMap<>(Map.of(subject(0), List.of(IpAddress.parse("10.99.1.2")))),
+            1400,
+            cloud,
+            ConnectorPorts.DEFAULT,
+            FabricDns.DEFAULT,
+            false));
+  }
 
-    /** Makes an edge a spare. */
-    public void makeSpare(int node) {
-        spares.add(node);
-        publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
-    }
+  public RecordSigner authority() {
+    return authority;
+  }
 
-    private NodeGrant grant(int node) {
-        var roles =
-                node == 0 || node == connector
-                        ? List.of(Role.CLOUD, Role.CONNECTOR)
-                        : spares.contains(node)
-                                ? List.of(Role.EDGE, Role.SPARE)
-                                : List.of(Role.EDGE);
-        var communities = node == 0 ? List.<String>of() : List.of("line");
-        return new NodeGrant(
-                "node" + node,
-                new TreeSet<>(roles),
-                node == 0 ? "cloud" : "plant",
-                "",
-                "",
-                address(node),
-                cidrs("10.%d.%d.0/24".formatted(244 + node / 256, node % 256)),
-                List.of(),
-                new TreeSet<>(communities),
-                new TreeSet<>(),
-                keys.get(node).recordKey(),
-                ikeKeys.get(node).ikeKey(),
-                CloudToEdgeAccess.PODS_ONLY,
-                0);
-    }
+  /** Makes an edge a spare. */
+  public void makeSpare(int node) {
+    spares.add(node);
+    publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
+  }
 
-    /** Returns the records of a policy snapshot with the index last, without adding them. */
-    public List<SignedRecord> policySnapshot(PolicyIntent intent) {
-        var cluster = subject(0).cluster();
-        var packed = new PolicyRecordPacker().pack(intent, Set.of());
-        var version = new RecordVersion(1, ++sequence);
-        var signed = new ArrayList<SignedRecord>();
-        for (var bucket : packed.buckets().values()) {
-            signed.add(authority.sign(bucket.subject(cluster), bucket.scope(), version, bucket));
-        }
-        signed.add(
-                authority.sign(
-                        PolicySnapshotIndex.subject(cluster),
-                        PolicySnapshotIndex.SCOPE,
-                        version,
-                        packed.index()));
-        return signed;
-    }
+  private NodeGrant grant(int node) {
+    var roles =
+        node == 0 || node == connector
+            ? List.of(Role.CLOUD, Role.CONNECTOR)
+            : spares.contains(node) ? List.of(Role.EDGE, Role.SPARE) : List.of(Role.EDGE);
+    var communities = node == 0 ? List.<String>of() : List.of("line");
+    return new NodeGrant(
+        "node" + node,
+        new TreeSet<>(roles),
+        node == 0 ? "cloud" : "plant",
+        "",
+        "",
+        address(node),
+        cidrs("10.%d.%d.0/24".formatted(244 + node / 256, node % 256)),
+        List.of(),
+        new TreeSet<>(communities),
+        new TreeSet<>(),
+        keys.get(node).recordKey(),
+        ikeKeys.get(node).ikeKey(),
+        CloudToEdgeAccess.PODS_ONLY,
+        0);
+  }
 
-    private void publish(Subject subject, Scope scope, Payload payload) {
-        records.add(authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload));
+  /** Returns the records of a policy snapshot with the index last, without adding them. */
+  public List<SignedRecord> policySnapshot(PolicyIntent intent) {
+    var cluster = subject(0).cluster();
+    var packed = new PolicyRecordPacker().pack(intent, Set.of());
+    var version = new RecordVersion(1, ++sequence);
+    var signed = new ArrayList<SignedRecord>();
+    for (var bucket : packed.buckets().values()) {
+      signed.add(authority.sign(bucket.subject(cluster), bucket.scope(), version, bucket));
     }
+    signed.add(
+        authority.sign(
+            PolicySnapshotIndex.subject(cluster),
+            PolicySnapshotIndex.SCOPE,
+            version,
+            packed.index()));
+    return signed;
+  }
 
-    private static RecordSigner signer(RecordKeyPair keys) {
-        return new RecordSigner(keys.privateKey(), keys.recordKey());
-    }
+  private void publish(Subject subject, Scope scope, Payload payload) {
+    records.add(authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload));
+  }
 
-    private static SortedSet<Cidr> cidrs(String cidr) {
-        return new TreeSet<>(List.of(Cidr.parse(cidr)));
-    }
+  private static RecordSigner signer(RecordKeyPair keys) {
+    return new RecordSigner(keys.privateKey(), keys.recordKey());
+  }
+
+  private static SortedSet<Cidr> cidrs(String cidr) {
+    return new TreeSet<>(List.of(Cidr.parse(cidr)));
+  }
 }

@@ -15,44 +15,43 @@ import org.jspecify.annotations.Nullable;
  * Detects kube-proxy rules on the host. The rules remain even after kube-proxy has been removed.
  */
 final class KubeProxyDetector {
-    private static final List<Integer> FAMILIES = List.of(2, 10);
-    private static final Path LEGACY_TABLE_NAMES = Path.of("/proc/thread-self/net/ip_tables_names");
-    private static final String CHAIN = "KUBE-SERVICES";
+  private static final List<Integer> FAMILIES = List.of(2, 10);
+  private static final Path LEGACY_TABLE_NAMES = Path.of("/proc/thread-self/net/ip_tables_names");
+  private static final String CHAIN = "KUBE-SERVICES";
 
-    private KubeProxyDetector() {}
+  private KubeProxyDetector() {}
 
-    /**
-     * Returns a warning that describes the kube-proxy rules on this host, or null if there are
-     * none.
-     */
-    static @Nullable Problem find(Netlink netlink, CommandRunner commands) throws IOException {
-        var location = location(netlink, commands);
-        return location == null
-                ? null
-                : Problem.warning(
-                        "found kube-proxy rules on this node (%s). Selvedge's rules take precedence, but kube-proxy receives the connections that Selvedge would reject and may drop them"
-                                .formatted(location),
-                        "remove kube-proxy from this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off");
+  /**
+   * Returns a warning that describes the kube-proxy rules on this host, or null if there are none.
+   */
+  static @Nullable Problem find(Netlink netlink, CommandRunner commands) throws IOException {
+    var location = location(netlink, commands);
+    return location == null
+        ? null
+        : Problem.warning(
+            "found kube-proxy rules on this node (%s). Selvedge's rules take precedence, but kube-proxy receives the connections that Selvedge would reject and may drop them"
+                .formatted(location),
+            "remove kube-proxy from this node and run 'kube-proxy --cleanup', or set"
+                + " selvedge.node.services.enabled = off");
+  }
+
+  private static @Nullable String location(Netlink netlink, CommandRunner commands)
+      throws IOException {
+    for (int family : FAMILIES) {
+      if (netlink.hasTable(family, "kube-proxy")) {
+        return "nftables, table kube-proxy";
+      }
+      if (netlink.hasChain(family, "nat", CHAIN)) {
+        return "iptables, chain " + CHAIN;
+      }
     }
-
-    private static @Nullable String location(Netlink netlink, CommandRunner commands)
-            throws IOException {
-        for (int family : FAMILIES) {
-            if (netlink.hasTable(family, "kube-proxy")) {
-                return "nftables, table kube-proxy";
-            }
-            if (netlink.hasChain(family, "nat", CHAIN)) {
-                return "iptables, chain " + CHAIN;
-            }
-        }
-        // Check first that the nat table exists, because querying a missing legacy table creates
-        // it.
-        boolean legacy =
-                Files.isReadable(LEGACY_TABLE_NAMES)
-                        && Files.readAllLines(LEGACY_TABLE_NAMES).contains("nat")
-                        && commands.attempt("env", "iptables-legacy", "-t", "nat", "-S", CHAIN, "1")
-                                        .exit()
-                                == 0;
-        return legacy ? "iptables-legacy, chain " + CHAIN : null;
-    }
+    // Check first that the nat table exists, because querying a missing legacy table creates
+    // it.
+    boolean legacy =
+        Files.isReadable(LEGACY_TABLE_NAMES)
+            && Files.readAllLines(LEGACY_TABLE_NAMES).contains("nat")
+            && commands.attempt("env", "iptables-legacy", "-t", "nat", "-S", CHAIN, "1").exit()
+                == 0;
+    return legacy ? "iptables-legacy, chain " + CHAIN : null;
+  }
 }
