@@ -244,11 +244,13 @@ class DnsServerTest {
   void reportsPortInUseAndReadsUpstreamsFromResolvConf() throws Exception {
     Files.writeString(
         directory.resolve("resolv.conf"),
-        "# nameserver 192.0.2.9\n"
-            + "search a\n"
-            + "nameserver 127.0.0.77 # first\n"
-            + "nameserver x\n"
-            + " nameserver\t::1\n");
+        """
+        # nameserver 192.0.2.9
+        search a
+        nameserver 127.0.0.77 # first
+        nameserver x
+         nameserver\t::1
+        """);
     resync = Duration.ofMillis(100);
     try (var _ = new ServerSocket(serverAddress.getPort(), 1, serverAddress.getAddress())) {
       start(Map.of(), Duration.ofMinutes(1));

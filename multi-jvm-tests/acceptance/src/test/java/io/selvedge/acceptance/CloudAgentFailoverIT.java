@@ -36,9 +36,11 @@ class CloudAgentFailoverIT {
           "lab.yaml",
               List.of(
                   "  pods:\n",
-                  "    - { name: cloud3, site: cloud, address: 10.99.1.4 }\n"
-                      + "  pods:\n"
-                      + "    - { name: cloud3-a, node: cloud3 }\n"),
+                  """
+                      - { name: cloud3, site: cloud, address: 10.99.1.4 }
+                    pods:
+                      - { name: cloud3-a, node: cloud3 }
+                  """),
           "nodes.yaml",
               List.of(
                   "apiVersion: v1\nkind: Node\nmetadata:\n  name: edge1",

@@ -48,9 +48,11 @@ class EndToEndIT {
               .replace("beijing.edge2]", "beijing.edge2, beijing.edge3]")
               .replace(
                   "  pods:\n",
-                  "    - { name: edge3, site: home, address: 192.168.1.13 }\n"
-                      + "  pods:\n"
-                      + "    - { name: edge3-a, node: edge3 }\n");
+                  """
+                      - { name: edge3, site: home, address: 192.168.1.13 }
+                    pods:
+                      - { name: edge3-a, node: edge3 }
+                  """);
       if (name.equals("nodes.yaml")) {
         text =
             (text

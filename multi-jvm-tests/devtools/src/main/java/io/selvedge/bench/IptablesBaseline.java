@@ -49,8 +49,10 @@ record IptablesBaseline(Netns netns) {
       rules.append(
           String.format(
               Locale.ROOT,
-              "-A S%1$d -m statistic --mode random --probability %3$.5f -j S%1$dP%2$d\n"
-                  + "-A S%1$dP%2$d -p tcp -j DNAT --to-destination %4$s:8080\n",
+              """
+              -A S%1$d -m statistic --mode random --probability %3$.5f -j S%1$dP%2$d
+              -A S%1$dP%2$d -p tcp -j DNAT --to-destination %4$s:8080
+              """,
               service,
               pod,
               1.0 / (SyntheticServices.PODS - pod),

@@ -118,10 +118,12 @@ class OperatorIT {
 
   private void checkInitialInstall() throws IOException {
     kubernetes.apply(
-        "apiVersion: fabedge.io/v1alpha1\n"
-            + "kind: Cluster\n"
-            + "metadata: { name: tianjin }\n"
-            + "spec: { cidrs: [10.250.0.0/16] }");
+        """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Cluster
+        metadata: { name: tianjin }
+        spec: { cidrs: [10.250.0.0/16] }\
+        """);
     release("one");
     settle(() -> images().equals("{cloud1=one, cloud2=one, edge1=one, edge2=one}"));
     assertThat(get("ippools", "{.items[?(@.spec.disabled)].metadata.name}"))

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.mutation;
 
+import static java.util.stream.Collectors.joining;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,12 +16,13 @@ import org.jspecify.annotations.Nullable;
  * A deliberate change to one source file that violates a property of the system.
  *
  * @param file the source file, relative to the project directory
- * @param from the text to replace, which must occur exactly once in the file
+ * @param from the text to replace, which must occur exactly once in the file, ignoring white space
  * @param test the source file of the test that must catch the mutant, or null if any test of the
  *     core may catch it
  */
 record Mutant(String name, String breaks, Path file, String from, String to, @Nullable Path test) {
   private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
+  private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
 
   /** Reads a list of mutants. The header of {@code mutants.txt} describes the format. */
   static List<Mutant> read(Path list) throws IOException {
@@ -60,13 +63,17 @@ record Mutant(String name, String breaks, Path file, String from, String to, @Nu
   /** Returns the content of the source file with the mutation applied. */
   String source(Path project) throws IOException {
     var source = Files.readString(project.resolve(file));
-    int at = source.indexOf(from);
-    if (at < 0 || source.indexOf(from, at + 1) >= 0) {
+    // The formatter may put white space between any two tokens.
+    var tokens = TOKEN.matcher(from).results().map(token -> Pattern.quote(token.group()));
+    var pattern = Pattern.compile(tokens.collect(joining("\\s*")));
+    var matches = pattern.matcher(source).results().toList();
+    if (matches.size() != 1) {
       throw new IOException(
           ("mutant %s: the text to replace does not occur exactly once in"
                   + " %s; update mutants.txt")
               .formatted(name, file));
     }
-    return source.substring(0, at) + to + source.substring(at + from.length());
+    var match = matches.getFirst();
+    return source.substring(0, match.start()) + to + source.substring(match.end());
   }
 }

@@ -190,9 +190,11 @@ class ServiceIntentTest {
                     "labels: { app: till }", "annotations: { selvedge.io/nearest: 'site, all' }")
                 .replace(
                     "internalTrafficPolicy: Cluster",
-                    "internalTrafficPolicy: Local\n"
-                        + "  externalTrafficPolicy: Local\n"
-                        + "  publishNotReadyAddresses: true")
+                    """
+                    internalTrafficPolicy: Local
+                      externalTrafficPolicy: Local
+                      publishNotReadyAddresses: true\
+                    """)
             + "---\n"
             + slice(
                 "till-1",

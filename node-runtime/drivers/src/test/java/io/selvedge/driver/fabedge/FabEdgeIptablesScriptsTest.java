@@ -28,11 +28,13 @@ class FabEdgeIptablesScriptsTest {
     var chains = FabEdgeIptablesScripts.parse(SAVED);
     assertThat(chains.removal())
         .isEqualTo(
-            "*filter\n"
-                + "-D FORWARD -j FABEDGE-FORWARD\n"
-                + "-F FABEDGE-FORWARD\n"
-                + "-X FABEDGE-FORWARD\n"
-                + "COMMIT\n");
+            """
+            *filter
+            -D FORWARD -j FABEDGE-FORWARD
+            -F FABEDGE-FORWARD
+            -X FABEDGE-FORWARD
+            COMMIT
+            """);
     assertThat(chains.restoration())
         .contains("-A FORWARD -j FABEDGE-FORWARD", "-j ACCEPT")
         .doesNotContain("DOCKER", "raw");

@@ -461,9 +461,11 @@ class PolicyTableNetnsIT {
   void otherBridgesAreNotFiltered() throws IOException {
     node.exec(
         "ip -batch -",
-        "link add other up type bridge\n"
-            + "link set veth4 master other\n"
-            + "link set veth5 master other\n");
+        """
+        link add other up type bridge
+        link set veth4 master other
+        link set veth5 master other
+        """);
     sync(openPorts(2));
     var packet = udp(IpAddress.parse("172.17.0.2"), 9, IpAddress.parse("172.17.0.3"), 80);
 
