@@ -40,7 +40,7 @@
 
     <!-- Akka 2.8.5 is the newest release past its BSL change date. Do not upgrade to 2.8.6 or later. -->
     <akka.version>2.8.5</akka.version>
-    <scala.version>2.13.11</scala.version>
+    <scala.version>2.13.18</scala.version>
     <!-- The journal libraries: the newest open-source releases that work with Akka 2.8.5. -->
     <akka-persistence-jdbc.version>5.2.1</akka-persistence-jdbc.version>
     <akka-projection.version>1.4.0</akka-projection.version>
@@ -48,14 +48,15 @@
     <akka-http.version>10.5.3</akka-http.version>
     <akka-management.version>1.4.0</akka-management.version>
     <slick.version>3.4.1</slick.version>
-    <hikaricp.version>4.0.3</hikaricp.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
+    <lz4.version>1.17.1</lz4.version>
     <h2.version>2.4.240</h2.version>
-    <postgresql.version>42.7.7</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <flyway.version>11.20.3</flyway.version>
     <jackson.version>2.21.4</jackson.version>
     <pcollections.version>4.0.2</pcollections.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <!-- ConsoleStaticAssets names these two versions in resource paths. -->
     <preact.version>10.26.9</preact.version>
@@ -67,8 +68,8 @@
     <jib.version>0.28.1</jib.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <picocli.version>4.7.7</picocli.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.32</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <json-schema-validator.version>1.5.9</json-schema-validator.version>
     <!-- Version 5 needs Jackson 3. -->
@@ -253,6 +254,20 @@
           <!-- Needed only for durable Distributed Data, which is unused. It adds a dozen jars. -->
           <exclusion><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-serialization-jackson_2.13</artifactId>
+        <version>${akka.version}</version>
+        <exclusions>
+          <!-- The library has moved to the group at.yawk.lz4. -->
+          <exclusion><groupId>org.lz4</groupId><artifactId>lz4-java</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>com.lightbend.akka</groupId>

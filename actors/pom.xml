@@ -21,6 +21,7 @@
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-typed_2.13</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-query_2.13</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-serialization-jackson_2.13</artifactId></dependency>
+    <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>com.lightbend.akka</groupId><artifactId>akka-persistence-jdbc_2.13</artifactId></dependency>
     <dependency><groupId>com.lightbend.akka</groupId><artifactId>akka-projection-eventsourced_2.13</artifactId></dependency>
     <dependency><groupId>com.lightbend.akka</groupId><artifactId>akka-projection-jdbc_2.13</artifactId></dependency>
