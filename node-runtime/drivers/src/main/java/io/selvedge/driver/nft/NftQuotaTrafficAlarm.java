@@ -68,16 +68,16 @@ public enum NftQuotaTrafficAlarm {
   private static final Logger LOG = LoggerFactory.getLogger(NftQuotaTrafficAlarm.class);
 
   /**
-   * The minimum interval between two alarms. Without it, a pod that repeatedly connects to a
-   * nonexistent destination would trigger the alarm constantly.
+   * The timers of an alarm.
+   *
+   * @param rearmDelay the delay before the alarm's rules are reinstalled, because the program that
+   *     deleted them may still be making changes
+   * @param minInterval the minimum interval between two alarms. Without it, a pod that repeatedly
+   *     connects to a nonexistent destination would trigger the alarm constantly.
    */
-  private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
-
-  /**
-   * The delay before the alarm's rules are reinstalled, because the program that deleted them may
-   * still be making changes.
-   */
-  private static final Duration REARM_DELAY = Duration.ofSeconds(5);
+  record Timing(Duration rearmDelay, Duration minInterval) {
+    static final Timing DEFAULT = new Timing(Duration.ofSeconds(5), Duration.ofSeconds(30));
+  }
 
   /** Returns the name of the alarm's quota, as it appears in the kernel's notifications. */
   public String quota() {
@@ -171,7 +171,7 @@ public enum NftQuotaTrafficAlarm {
    *     listener returns
    */
   public ArmedAlarm arm(CommandRunner commands, Supplier<@Nullable Plan> plan, Runnable listener) {
-    return arm(commands, plan, REARM_DELAY, listener);
+    return arm(commands, plan, Timing.DEFAULT, listener);
   }
 
   /** Returns the rules that exempt the agent's own traffic and that of the probe pod. */
@@ -201,11 +201,8 @@ public enum NftQuotaTrafficAlarm {
   }
 
   ArmedAlarm arm(
-      CommandRunner commands,
-      Supplier<@Nullable Plan> plan,
-      Duration rearmDelay,
-      Runnable listener) {
-    var armed = new ArmedAlarm(commands, plan, rearmDelay, listener);
+      CommandRunner commands, Supplier<@Nullable Plan> plan, Timing timing, Runnable listener) {
+    var armed = new ArmedAlarm(commands, plan, timing, listener);
     armed.rearm();
     return armed;
   }
@@ -214,7 +211,7 @@ public enum NftQuotaTrafficAlarm {
   public final class ArmedAlarm {
     private final CommandRunner commands;
     private final Supplier<@Nullable Plan> plan;
-    private final Duration rearmDelay;
+    private final Timing timing;
     private final Runnable listener;
     private final AtomicBoolean rearmScheduled = new AtomicBoolean();
     private final AtomicBoolean firing = new AtomicBoolean();
@@ -223,13 +220,10 @@ public enum NftQuotaTrafficAlarm {
     private volatile long nextArmAt = System.nanoTime();
 
     private ArmedAlarm(
-        CommandRunner commands,
-        Supplier<@Nullable Plan> plan,
-        Duration rearmDelay,
-        Runnable listener) {
+        CommandRunner commands, Supplier<@Nullable Plan> plan, Timing timing, Runnable listener) {
       this.commands = commands;
       this.plan = plan;
-      this.rearmDelay = rearmDelay;
+      this.timing = timing;
       this.listener = listener;
     }
 
@@ -266,12 +260,12 @@ public enum NftQuotaTrafficAlarm {
      */
     public void rearm() {
       if (rearmScheduled.compareAndSet(false, true)) {
-        long delayNanos = Math.max(nextArmAt - System.nanoTime(), rearmDelay.toNanos());
+        long delayNanos = Math.max(nextArmAt - System.nanoTime(), timing.rearmDelay().toNanos());
         Thread.ofVirtual()
             .name("alarm-" + quota())
             .start(() -> {
               LockSupport.parkNanos(delayNanos);
-              nextArmAt = System.nanoTime() + MIN_ALARM_INTERVAL.toNanos();
+              nextArmAt = System.nanoTime() + timing.minInterval().toNanos();
               rearmScheduled.set(false);
               if (!firing.get()) {
                 installed = install(false);

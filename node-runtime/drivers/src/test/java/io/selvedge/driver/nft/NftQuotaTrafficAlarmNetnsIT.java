@@ -27,6 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("kernel")
 class NftQuotaTrafficAlarmNetnsIT {
+  private static final NftQuotaTrafficAlarm.Timing TIMING =
+      new NftQuotaTrafficAlarm.Timing(Duration.ZERO, Duration.ofSeconds(8));
+
   private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
   private final NetworkNamespace node = NetworkNamespace.create("machine-u");
   private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
@@ -57,7 +60,7 @@ class NftQuotaTrafficAlarmNetnsIT {
     try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
       var alarm =
           NftQuotaTrafficAlarm.UNANSWERED.arm(
-              node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+              node.commands(), () -> null, TIMING, alarms::incrementAndGet);
       kernel.onQuotaDepleted(
           NftTableName.MONITOR.shortName(), NftQuotaTrafficAlarm.UNANSWERED.quota(), alarm::fire);
       await().until(alarm::isInstalled);
@@ -76,7 +79,7 @@ class NftQuotaTrafficAlarmNetnsIT {
     try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
       var alarm =
           NftQuotaTrafficAlarm.UNRELAYED.arm(
-              node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+              node.commands(), () -> null, TIMING, alarms::incrementAndGet);
       kernel.onQuotaDepleted(
           NftTableName.MONITOR.shortName(), NftQuotaTrafficAlarm.UNRELAYED.quota(), alarm::fire);
       await().until(alarm::isInstalled);
@@ -97,7 +100,7 @@ class NftQuotaTrafficAlarmNetnsIT {
     node.exec("ip link set cni0 name ipsec0 up");
     try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
       var kind = NftQuotaTrafficAlarm.UNRELAYED;
-      var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      var alarm = kind.arm(node.commands(), () -> null, TIMING, alarms::incrementAndGet);
       kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
       await().until(alarm::isInstalled);
       var send = "for i in 1 2 3; do printf '\\0\\0\\0\\0IKE' >/dev/udp/198.51.100.2/4520; done";
@@ -118,7 +121,7 @@ class NftQuotaTrafficAlarmNetnsIT {
       var armed = new ArrayList<NftQuotaTrafficAlarm.ArmedAlarm>();
       for (var kind : List.of(NftQuotaTrafficAlarm.TRAFFIC, NftQuotaTrafficAlarm.UNANSWERED)) {
         var fired = kind == NftQuotaTrafficAlarm.TRAFFIC ? traffic : alarms;
-        var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, fired::incrementAndGet);
+        var alarm = kind.arm(node.commands(), () -> null, TIMING, fired::incrementAndGet);
         kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
         armed.add(alarm);
       }
@@ -138,7 +141,7 @@ class NftQuotaTrafficAlarmNetnsIT {
   void packetsSkipTheTrafficAlarmUntilItIsArmedAgain() {
     try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
       var kind = NftQuotaTrafficAlarm.TRAFFIC;
-      var alarm = kind.arm(node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+      var alarm = kind.arm(node.commands(), () -> null, TIMING, alarms::incrementAndGet);
       kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
       await().until(alarm::isInstalled);
 
@@ -161,7 +164,7 @@ class NftQuotaTrafficAlarmNetnsIT {
     var failsOnce =
         "test -e %s || { touch %1$s; exit 1; }; exec \"$@\"".formatted(directory.resolve("failed"));
     var commands = new CommandRunner(List.of("sh", "-c", failsOnce, "sh")).inNamespace(node.path());
-    var alarm = NftQuotaTrafficAlarm.TRAFFIC.arm(commands, () -> null, Duration.ZERO, () -> {});
+    var alarm = NftQuotaTrafficAlarm.TRAFFIC.arm(commands, () -> null, TIMING, () -> {});
     await().until(alarm::isInstalled);
     assertThat(directory.resolve("failed")).exists();
   }
