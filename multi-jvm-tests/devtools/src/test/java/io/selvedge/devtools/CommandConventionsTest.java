@@ -15,16 +15,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Checks that all shipped commands follow the same conventions as kubectl. */
+@ExtendWith(DevToolsExtension.class)
 class CommandConventionsTest {
-  static {
-    DevTools.install();
-  }
 
   /** The commands that change neither the fabric nor a node, and so need no dry run. */
   private static final Set<String> READ_ONLY =

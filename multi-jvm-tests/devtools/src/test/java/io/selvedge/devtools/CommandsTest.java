@@ -10,8 +10,10 @@ import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.testing.JsonSchemas;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +25,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,10 +35,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * Checks that every command has help text, and that the examples in the help text can be parsed.
  */
+@ExtendWith(DevToolsExtension.class)
 class CommandsTest {
-  static {
-    DevTools.install();
-  }
 
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
@@ -86,10 +87,13 @@ class CommandsTest {
   /** The launcher script prints these files when the project has not been built yet. */
   @ParameterizedTest
   @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
-  void storedHelpEqualsTheProgramsHelp(String command, String name) {
-    assertThat(Path.of("src/main/help", name))
-        .as("after a build: ./%s --help > multi-jvm-tests/devtools/src/main/help/%s", command, name)
-        .hasContent(run(command + " --help"));
+  void storedHelpEqualsTheProgramsHelp(String command, String name) throws IOException {
+    var file = Path.of("src/main/help", name);
+    var help = run(command + " --help");
+    if (Boolean.getBoolean("golden.write")) {
+      Files.writeString(file, help);
+    }
+    assertThat(file).as("./selvedge test --only CommandsTest -Dgolden.write=true").hasContent(help);
   }
 
   @Test

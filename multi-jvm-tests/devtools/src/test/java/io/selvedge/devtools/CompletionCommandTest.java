@@ -14,15 +14,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the generated completion script in a real bash. */
+@ExtendWith(DevToolsExtension.class)
 class CompletionCommandTest {
-  static {
-    DevTools.install();
-  }
 
   /** A script that calls the completion function as bash does when the user presses Tab. */
   private static final String COMPLETE_SCRIPT =

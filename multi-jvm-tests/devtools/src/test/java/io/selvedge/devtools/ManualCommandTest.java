@@ -11,13 +11,12 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that every command has a man page. */
+@ExtendWith(DevToolsExtension.class)
 class ManualCommandTest {
-  static {
-    DevTools.install();
-  }
 
   @Test
   void generatesManPagesWithOptionsAndExamples(@TempDir Path directory) throws IOException {
