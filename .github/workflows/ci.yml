@@ -22,32 +22,24 @@ jobs:
       - name: Prepare the host
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git kmod unzip
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git kmod
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
           modprobe br_netfilter
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with:
-          distribution: temurin
-          java-version: "25"
       # The tests install the Kubernetes API server with micromamba.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
       - name: Check the workflows
         run: deploy/release/actionlint
-      - name: Run the static checks
-        run: ./selvedge check
-      - name: Run the tests
+      - name: Run the static checks and the tests
         if: ${{ !cancelled() }}
-        run: ./selvedge test
+        run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: test-logs
-          path: |
-            target/*.log
-            target/test-logs
+          path: target/test-logs
           retention-days: 14

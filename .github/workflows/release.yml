@@ -18,7 +18,7 @@ jobs:
       - name: Compare the tag with the version
         run: deploy/release/version "$GITHUB_REF_NAME"
 
-  test: # runs ./selvedge check and ./selvedge test
+  test: # runs .ci/run
     needs: check-tag
     uses: ./.github/workflows/ci.yml
 

@@ -28,7 +28,7 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- The launcher copies the three jars to target/dist/dev. All libraries come from selvedge.jar's class path. -->
+          <!-- The script launcher/stage copies the three jars to target/dist/dev. All libraries come from selvedge.jar's class path. -->
           <archive><manifestEntries><Class-Path>lab.jar simulator.jar</Class-Path></manifestEntries></archive>
         </configuration>
       </plugin>

@@ -20,6 +20,11 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
   </dependencies>
 
+  <build>
+    <!-- Creates an empty output directory, without which the compiler plugin prints a warning. -->
+    <resources><resource><directory>src</directory><excludes><exclude>**</exclude></excludes></resource></resources>
+  </build>
+
   <profiles>
     <profile>
       <!-- Test code shared between modules. A build without tests omits it. -->

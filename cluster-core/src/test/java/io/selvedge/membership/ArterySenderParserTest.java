@@ -18,12 +18,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a node in the Akka cluster cannot send messages in the name of another node. */
+@Tag("integration")
 class ArterySenderParserTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,8 +29,24 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that Artery stops exchanging messages with a node whose key is revoked. The revoked node
  * itself keeps accepting all peers.
  */
+@Tag("integration")
 class TlsPeerCheckTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /** Akka removes a downed member only after it has become unreachable. */
+  private static final AkkaClusterComponent QUICK_FAILURE_DETECTOR =
+      new AkkaClusterComponent() {
+        @Override
+        public Config settings() {
+          return ConfigFactory.parseString(
+              """
+              akka.cluster {
+                failure-detector { heartbeat-interval = 500 ms, acceptable-heartbeat-pause = 3 s }
+                unreachable-nodes-reaper-interval = 500 ms
+              }
+              """);
+        }
+      };
 
   @TempDir private Path directory;
   private final List<String> received = new CopyOnWriteArrayList<>();
@@ -74,8 +93,9 @@ class TlsPeerCheckTest {
     try (var nodes = new TestNodes(directory)) {
       var both = List.of(EDGE1, EDGE2);
       var settings = cloud ? nodes.cloud(EDGE1) : nodes.edge(EDGE1);
-      var stolen = nodes.start(settings);
-      var other = nodes.start(cloud ? nodes.cloud(EDGE2) : nodes.edge(EDGE2));
+      var stolen = nodes.start(settings, QUICK_FAILURE_DETECTOR);
+      var other =
+          nodes.start(cloud ? nodes.cloud(EDGE2) : nodes.edge(EDGE2), QUICK_FAILURE_DETECTOR);
       stolen.update(both);
       other.update(both);
       awaitMembers(other, EDGE1 + " Up", EDGE2 + " Up");

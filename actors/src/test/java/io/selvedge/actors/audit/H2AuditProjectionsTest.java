@@ -6,7 +6,9 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 
+@Tag("integration")
 class H2AuditProjectionsTest extends AuditProjectionsContract {
   @Override
   JournalSettings settings(Path directory) {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WorkflowsIT {
   private static final Path CHECKOUT = LabUnderTest.checkout();
   private static final Path CI = CHECKOUT.resolve(".github/workflows/ci.yml");
+  private static final Path FULL = CHECKOUT.resolve(".github/workflows/full.yml");
   private static final Path RELEASE = CHECKOUT.resolve(".github/workflows/release.yml");
   private static final String ACTIONLINT = CHECKOUT.resolve("deploy/release/actionlint").toString();
 
@@ -41,7 +42,9 @@ class WorkflowsIT {
   @Test
   void workflowsCallTheDocumentedCommands() {
     assertThat(CHECKOUT.resolve("README.md")).content().contains("./selvedge test ");
-    assertThat(CI).content().contains("run: ./selvedge check\n", "run: ./selvedge test\n");
+    assertThat(CI).content().contains("run: .ci/run\n");
+    assertThat(CHECKOUT.resolve(".ci/run")).content().contains("\n./selvedge test ||");
+    assertThat(FULL).content().contains("schedule:", "run: ./selvedge test --full --part ");
     assertThat(RELEASE)
         .content()
         .contains("uses: ./.github/workflows/ci.yml\n", "run: ./selvedge release\n");
@@ -49,7 +52,7 @@ class WorkflowsIT {
 
   @Test
   void actionsArePinnedToCommits() throws IOException {
-    for (var workflow : List.of(CI, RELEASE)) {
+    for (var workflow : List.of(CI, FULL, RELEASE)) {
       assertThat(Files.readAllLines(workflow))
           .filteredOn(line -> line.contains("uses: ") && !line.contains("uses: ./"))
           .isNotEmpty()

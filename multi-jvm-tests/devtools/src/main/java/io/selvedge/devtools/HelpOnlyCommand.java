@@ -40,7 +40,8 @@ abstract sealed class HelpOnlyCommand implements Runnable {
   @Command(
       name = "check",
       description =
-          "Run the static checks: compiler warnings, Error Prone, NullAway and the formatter.",
+          "Run the static checks: compiler warnings, Error Prone, NullAway, the formatter and"
+              + " ShellCheck.",
       footer = "  selvedge check")
   static final class RunChecks extends HelpOnlyCommand {}
 
@@ -48,18 +49,21 @@ abstract sealed class HelpOnlyCommand implements Runnable {
   @Command(
       name = "test",
       description = {
-        "Build the source checkout and run the default set of tests.",
-        "Requires root. See TESTING.md for the test levels and groups."
+        "Build the source checkout, and run the unit tests and one demo with real tunnels.",
+        "The demo requires root. See TESTING.md for the test levels and groups."
       },
       footer = {
         "  selvedge test",
-        "  selvedge test --full",
+        "  selvedge test --extended",
+        "  selvedge test --full --part 1/4",
         "  selvedge test --only kernel",
         "  selvedge test --only ViewProperties --seed 42"
       })
-  @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
-  // completion
+  @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection
   static final class RunTests extends HelpOnlyCommand {
+    @Option(names = "--extended", description = "Run all tests that CI runs for every change.")
+    private boolean extended;
+
     @Option(names = "--full", description = "Run all test groups with a new random seed.")
     private boolean full;
 
@@ -68,9 +72,21 @@ abstract sealed class HelpOnlyCommand implements Runnable {
         paramLabel = "NAME",
         description =
             "Run only these classes, methods (Class#method) or groups, separated by commas. The"
-                + " groups are unit, kernel, postgres, apiserver, simulator, packaging, demo, slow,"
-                + " cluster, kubernetes, lab and search.")
+                + " groups are unit, smoke, integration, kernel, postgres, apiserver, simulator,"
+                + " packaging, demo, slow, cluster, kubernetes, lab and search.")
     private String only = "";
+
+    @Option(
+        names = "--skip",
+        paramLabel = "NAME",
+        description = "Do not run these classes or groups, separated by commas.")
+    private String skip = "";
+
+    @Option(
+        names = "--part",
+        paramLabel = "I/N",
+        description = "Divide the classes into N parts of similar duration, and run part I.")
+    private String part = "1/1";
 
     @Option(
         names = "--seed",

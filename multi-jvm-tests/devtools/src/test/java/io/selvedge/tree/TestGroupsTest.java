@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps the groups of {@code ./selvedge test} consistent with the tags and the documentation. */
 class TestGroupsTest {
-  /** An integration test without a group would run at the default level by accident. */
+  /** An integration test without a group would run at the fast level by accident. */
   @Test
   void everyIntegrationTestIsInExactlyOneGroup() throws IOException {
     var groups = groups();
@@ -40,8 +40,8 @@ class TestGroupsTest {
   }
 
   private static List<String> groups() throws IOException {
-    var script = SourceTree.ROOT.resolve("multi-jvm-tests/run-tests.sh");
-    return matches(script, "(?m)^\\w+_groups=\\((.*)\\)$")
+    var script = SourceTree.ROOT.resolve("multi-jvm-tests/launcher/test");
+    return matches(script, "(?m)^\\w+_groups=\"(.*)\"$")
         .flatMap(names -> Stream.of(names.split(" ")))
         .toList();
   }

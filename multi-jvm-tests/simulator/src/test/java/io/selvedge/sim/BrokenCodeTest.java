@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that the simulator detects bugs. Each deliberately broken variant must violate the expected
  * invariant in a small scenario that the production code passes.
  */
+@Tag("integration")
 class BrokenCodeTest {
   private static final LinkFaults CORRUPTING_LINKS = new LinkFaults(0, 5, 5, 0, 0, 0.2, 0);
 

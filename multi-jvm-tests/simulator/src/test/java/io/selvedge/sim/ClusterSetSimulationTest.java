@@ -43,12 +43,14 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests a host and two members in the simulator. The safety invariants are checked after every
  * event, and packets and global names at the times that each test states.
  */
+@Tag("integration")
 class ClusterSetSimulationTest {
   private static final int HOST = 0;
   private static final int HOST_EDGE = 1;

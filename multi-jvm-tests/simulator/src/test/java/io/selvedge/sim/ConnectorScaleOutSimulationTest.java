@@ -26,9 +26,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests four connectors with edges whose NATs make all their traffic use the connectors. */
+@Tag("integration")
 class ConnectorScaleOutSimulationTest {
   private static final List<Integer> CONNECTORS = List.of(0, 1, 2, 3);
   private static final List<Integer> EDGES = IntStream.range(4, 12).boxed().toList();

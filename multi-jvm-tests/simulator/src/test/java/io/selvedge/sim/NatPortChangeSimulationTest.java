@@ -20,10 +20,12 @@ import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that tunnels recover within ten seconds after a NAT has assigned new ports. */
+@Tag("integration")
 class NatPortChangeSimulationTest {
   /** A time shortly after a regular STUN request, so that the next one comes too late. */
   private static final long CHANGE = 26_000;

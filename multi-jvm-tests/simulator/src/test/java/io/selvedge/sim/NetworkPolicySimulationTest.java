@@ -30,12 +30,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates network policies under faults, and shows with deliberate bugs that the invariants can
  * fail.
  */
+@Tag("integration")
 class NetworkPolicySimulationTest {
   /** The first of three consecutive seeds with few nodes, which keep the default run short. */
   private static final long FIRST_SEED = 20;

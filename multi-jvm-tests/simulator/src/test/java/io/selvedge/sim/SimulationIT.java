@@ -70,7 +70,7 @@ class SimulationIT {
 
   @Test
   void sameSeedProducesSameOutcome() {
-    for (long seed = 1; seed <= 3; seed++) {
+    for (long seed = 1; seed <= (TestRunSettings.isFull() ? 3 : 1); seed++) {
       assertThat(Simulation.of(seed)).isEqualTo(Simulation.of(seed));
     }
   }

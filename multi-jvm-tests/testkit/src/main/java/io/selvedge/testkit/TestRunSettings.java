@@ -9,7 +9,7 @@ public final class TestRunSettings {
   private TestRunSettings() {}
 
   /**
-   * Returns the seed from which tests generate random cases: 1 at the default level, a random seed
+   * Returns the seed from which tests generate random cases: 1 below the full level, a random seed
    * with {@code --full}, or the value of {@code --seed}. The seed is between 1 and 999,999,999.
    */
   public static int seed() {

@@ -22,12 +22,14 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands of a workstation against a fake API server, whose pods run a fake CLI. */
 @Timeout(120)
+@Tag("integration")
 class KubernetesCommandRouterTest {
   private static final String PODS = "GET /api/v1/namespaces/selvedge/pods\\?labelSelector=[^,&]*";
   private static final String FABRICS = "GET /apis/selvedge.io/v1alpha1/fabrics";

@@ -8,7 +8,6 @@ import io.selvedge.apply.DemoCloudNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,40 +82,6 @@ class NodeProgramTest {
     } finally {
       Files.createFile(jar);
     }
-  }
-
-  /** Runs the launcher in a checkout in which a shell script replaces the {@code java} binary. */
-  @Test
-  void launcherRunsThePrintedCommand() throws IOException, InterruptedException {
-    var launcher = directory.resolve("selvedge");
-    Files.copy(Path.of("../../selvedge"), launcher);
-    Files.createDirectories(directory.resolve("target/dist"));
-    Files.createFile(directory.resolve("target/dist/stamp"));
-    Files.createDirectories(directory.resolve("jdk/lib/server"));
-    Files.createFile(directory.resolve("jdk/lib/server/libjvm.so"));
-    Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
-    script("jdk/bin/javac", "");
-    script("jdk/bin/java", "case \"$*\" in *--print) printf 'echo\\nas\\nprinted\\n';; esac");
-    script("bin/dpkg-query", "echo installed");
-
-    var builder =
-        new ProcessBuilder(
-            "bash", launcher.toString(), "node", "--config", "/etc/selvedge/node.conf");
-    builder.environment().put("JAVA_HOME", directory.resolve("jdk").toString());
-    builder
-        .environment()
-        .merge("PATH", directory.resolve("bin") + ":", (path, prefix) -> prefix + path);
-    var process = builder.redirectError(directory.resolve("err").toFile()).start();
-    var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(Files.readString(directory.resolve("err"))).isZero();
-    assertThat(output).isEqualTo("as printed\n");
-  }
-
-  private void script(String name, String body) throws IOException {
-    var file = directory.resolve(name);
-    Files.createDirectories(file.getParent());
-    Files.writeString(file, "#!/bin/sh\n" + body + "\n");
-    assertThat(file.toFile().setExecutable(true)).isTrue();
   }
 
   /** Installs the node and returns the {@code ExecStart} command of its systemd unit. */

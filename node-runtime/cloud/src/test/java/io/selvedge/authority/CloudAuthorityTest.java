@@ -55,6 +55,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a cloud node's authority with the demo's manifests, an H2 journal and a real Akka cluster
  * on the loopback interface.
  */
+@Tag("integration")
 class CloudAuthorityTest {
   private static final IpAddress ADDRESS = IpAddress.parse("127.0.81.1");
   private static final IpAddress EDGE = IpAddress.parse("127.0.81.2");

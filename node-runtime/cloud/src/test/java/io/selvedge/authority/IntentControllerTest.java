@@ -61,6 +61,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,6 +71,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests a running {@link IntentController} on the demo's manifests, starting from the state after
  * enrollment.
  */
+@Tag("integration")
 class IntentControllerTest {
   @TempDir private static Path original;
   private static Enrolled enrolled;

@@ -35,10 +35,12 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests clusters joining a host with tokens, over real TLS on the loopback interface. */
+@Tag("integration")
 class ClusterSetJoinerTest {
   /** The clusters that have been enrolled so far. Each test works on copies. */
   private static final Map<String, LoopbackCluster.Enrolled> ENROLLED = new HashMap<>();

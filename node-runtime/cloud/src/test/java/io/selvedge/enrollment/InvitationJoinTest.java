@@ -55,10 +55,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests hosts joining the fabric with invitations, over real TLS on the loopback interface. */
+@Tag("integration")
 class InvitationJoinTest {
   private static final Duration HOUR = Duration.ofHours(1);
 

@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.spi.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs generated test classes in real JVMs, one job at a time and in alphabetical order. */
+@Tag("integration")
 class TestPoolTest {
   private static final String SHARED_FIXTURE =
       """

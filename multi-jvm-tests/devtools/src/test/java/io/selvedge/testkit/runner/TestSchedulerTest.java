@@ -62,8 +62,26 @@ class TestSchedulerTest {
     assertThat(scheduler.isDone()).isTrue();
   }
 
+  @Test
+  void shortJobsPreferIdleJvms() {
+    var scheduler = new TestScheduler(List.of(job("A", 30), job("B", 5), job("C", 1)), 3);
+
+    assertThat(Stream.generate(() -> scheduler.start(job -> job.name().equals("C"))).limit(3))
+        .extracting(job -> job.orElseThrow().name())
+        .containsExactly("A", "C", "B");
+  }
+
+  @Test
+  void partsHaveSimilarDurationsAndContainEveryJobOnce() {
+    var jobs = List.of(job("A", 10), job("B", 60), job("C", 20), job("D", 30), job("E", 1));
+
+    assertThat(TestJob.part(jobs, 1, 2)).extracting(TestJob::name).containsExactly("B", "E");
+    assertThat(TestJob.part(jobs, 2, 2)).extracting(TestJob::name).containsExactly("D", "C", "A");
+    assertThat(TestJob.part(jobs, 1, 1)).containsExactlyInAnyOrderElementsOf(jobs);
+  }
+
   private static List<String> startAll(TestScheduler scheduler) {
-    return Stream.generate(scheduler::start)
+    return Stream.generate(() -> scheduler.start(_ -> false))
         .takeWhile(Optional::isPresent)
         .map(job -> job.orElseThrow().name())
         .toList();

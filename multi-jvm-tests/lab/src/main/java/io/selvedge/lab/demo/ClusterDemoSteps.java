@@ -48,8 +48,7 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
     var lab = session.upClusters(manifests, START_TIMEOUT);
     context.setClusters(lab);
     lab.awaitHealthy(START_TIMEOUT);
-    return "all nodes were healthy %.1f s after they started"
-        .formatted(session.sinceStart().toMillis() / 1000.0);
+    return StartLabStep.describeStart(session, context.lab());
   }
 
   private static String join(DemoContext context) {

@@ -3,12 +3,14 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
+import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The demo step that starts the lab with all direct paths between edge nodes blocked, so that their
@@ -39,8 +41,26 @@ record StartLabStep(LabSession session, Path manifests) implements DemoStep {
                   + " pairs not using the relay: %s")
               .formatted(TIMEOUT.toSeconds(), lab.unhealthyNodes(), notRelayed(context)));
     }
-    return "all nodes were healthy %.1f s after they started"
-        .formatted(session.sinceStart().toMillis() / 1000.0);
+    return describeStart(session, lab);
+  }
+
+  /** Returns how long the nodes took to become healthy, and how they encrypt. */
+  static String describeStart(LabSession session, Lab lab) {
+    double seconds = session.sinceStart().toMillis() / 1000.0;
+    var backends =
+        lab.statuses().values().stream()
+            .filter(Objects::nonNull)
+            .map(status ->
+                switch (String.valueOf(status.document().get("esp"))) {
+                  case "kernel" -> "kernel ESP";
+                  case "userspace" -> "the ESP plugin";
+                  default ->
+                      "the slower libipsec (%s)".formatted(status.document().get("espFallback"));
+                })
+            .distinct()
+            .toList();
+    return "all nodes were healthy %.1f s after they started, and encrypt with %s"
+        .formatted(seconds, String.join(" and ", backends));
   }
 
   private static List<String> notRelayed(DemoContext context) {

@@ -5,7 +5,9 @@ package io.selvedge.testkit.runner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +29,7 @@ import java.util.stream.Stream;
 record TestJob(
     Path module, List<String> selectors, Set<String> tags, Set<String> locks, int seconds) {
   private static final Set<String> MULTI_NODE_GROUPS =
-      Set.of("demo", "lab", "kubernetes", "cluster");
+      Set.of("smoke", "demo", "lab", "kubernetes", "cluster");
 
   /**
    * Reads the annotations in source files and groups the classes into jobs.
@@ -53,6 +55,25 @@ record TestJob(
       jobs.merge(parts[0] + " " + key, job, TestJob::plus);
     }
     return List.copyOf(jobs.values());
+  }
+
+  /**
+   * Divides jobs into parts of similar duration, and returns one part. The same jobs are always
+   * divided in the same way.
+   *
+   * @param number from 1 to {@code count}
+   */
+  static List<TestJob> part(List<TestJob> jobs, int number, int count) {
+    var seconds = new ArrayList<>(Collections.nCopies(count, 0));
+    var part = new ArrayList<TestJob>();
+    for (var job : jobs.stream().sorted(Comparator.comparingInt(each -> -each.seconds)).toList()) {
+      int shortest = seconds.indexOf(Collections.min(seconds));
+      seconds.set(shortest, seconds.get(shortest) + job.seconds);
+      if (shortest == number - 1) {
+        part.add(job);
+      }
+    }
+    return part;
   }
 
   /** Returns the simple name of a selector's top-level class. */

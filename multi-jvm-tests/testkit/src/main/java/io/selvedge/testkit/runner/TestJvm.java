@@ -44,7 +44,11 @@ final class TestJvm implements AutoCloseable {
     var libraries = Files.readString(build.resolve("test.classpath")).strip();
     // Ctrl-C does not reach a new session. The JVM notices the end of its input instead, and
     // removes the lab that it has started.
-    var command = new ArrayList<>(List.of("setsid", System.getProperty("java.home") + "/bin/java"));
+    var command = new ArrayList<String>();
+    if (System.getProperty("os.name").equals("Linux")) {
+      command.add("setsid");
+    }
+    command.add(System.getProperty("java.home") + "/bin/java");
     command.addAll(options);
     command.addAll(
         List.of("-cp", "%1$s/test-classes:%1$s/classes:%2$s".formatted(build, libraries)));

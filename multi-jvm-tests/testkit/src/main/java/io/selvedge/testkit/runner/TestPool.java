@@ -53,7 +53,7 @@ final class TestPool {
     try (threads) {
       synchronized (this) {
         while (!scheduler.isDone()) {
-          var job = scheduler.start();
+          var job = scheduler.start(next -> idle.stream().anyMatch(jvm -> canRun(jvm, next)));
           if (job.isPresent()) {
             var jvm = takeIdleJvm(job.get());
             threads.execute(() -> run(job.get(), jvm));

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Runs compiled test classes for {@code run-tests.sh}, from the root of the checkout. The arguments
- * are the source files of the classes, and {@code -D} options for the tests. Exits with 0 only if a
- * test ran and none failed.
+ * Runs compiled test classes for {@code ./selvedge test}, from the root of the checkout. The
+ * arguments are the source files of the classes, and {@code -D} options for the tests. Exits with 0
+ * only if a test ran and none failed.
  */
 final class TestRunner {
   private static final Path ROOT = Path.of("").toAbsolutePath();
@@ -43,13 +43,23 @@ final class TestRunner {
 
   private boolean run(List<String> sources, List<String> properties)
       throws IOException, InterruptedException {
+    var part = System.getProperty("runner.part", "1/1").split("/", 2);
+    var jobs =
+        TestJob.part(
+            TestJob.read(sources, expectedDurations()),
+            Integer.parseInt(part[0]),
+            Integer.parseInt(part[1]));
+    var selectors = jobs.stream().flatMap(job -> job.selectors().stream()).toList();
     Files.createDirectories(LOGS);
+    for (var selector : selectors) {
+      Files.deleteIfExists(LOGS.resolve(TestJob.simpleName(selector) + ".log"));
+    }
     var finished = ConcurrentHashMap.<String>newKeySet();
     // Two slots per core, because tests spend about half of their time waiting.
     int slots = Math.min(MAX_SLOTS, 2 * Runtime.getRuntime().availableProcessors());
     var pool =
         new TestPool(
-            new TestScheduler(TestJob.read(sources, expectedDurations()), slots),
+            new TestScheduler(jobs, slots),
             job -> jvmOptions(job, properties),
             LOGS,
             // A single class hides no other results, and may be a long benchmark.
@@ -63,7 +73,7 @@ final class TestRunner {
     try (var timer = Executors.newSingleThreadScheduledExecutor()) {
       var _ =
           timer.scheduleWithFixedDelay(
-              () -> printProgress(finished.size(), sources.size()), 0, 1, TimeUnit.SECONDS);
+              () -> printProgress(finished.size(), selectors.size()), 0, 1, TimeUnit.SECONDS);
       pool.run();
     }
     System.err.print(columns > 0 ? "\r\033[K" : "");

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Decides which job starts next. The longest job comes first, and jobs with a common lock count as
@@ -17,6 +18,9 @@ import java.util.Optional;
  */
 final class TestScheduler {
   private static final int MAX_MULTI_NODE_JOBS = 2;
+
+  /** The order of shorter jobs saves less time than a new JVM costs. */
+  private static final int MIN_ORDERED_SECONDS = 10;
 
   private final int slots;
   private final List<TestJob> pending;
@@ -31,14 +35,21 @@ final class TestScheduler {
             .thenComparingInt(job -> -job.seconds()));
   }
 
-  /** Returns a job that may start now, which counts as running until {@link #finish}. */
-  Optional<TestJob> start() {
+  /**
+   * Returns a job that may start now, which counts as running until {@link #finish}.
+   *
+   * @param hasIdleJvm whether a job can reuse a JVM
+   */
+  Optional<TestJob> start(Predicate<TestJob> hasIdleJvm) {
     int free = slots - running.stream().mapToInt(this::slotsOf).sum();
     // If the next job needs more slots, wait for them. Shorter jobs would take them forever.
+    var ready = pending.stream().filter(job -> !isBlocked(job)).toList();
     var next =
-        pending.stream()
-            .filter(job -> !isBlocked(job))
+        ready.stream()
+            .filter(job ->
+                !job.isAlone() && (job.seconds() >= MIN_ORDERED_SECONDS || hasIdleJvm.test(job)))
             .findFirst()
+            .or(() -> ready.stream().findFirst())
             .filter(job -> slotsOf(job) <= free);
     next.ifPresent(pending::remove);
     next.ifPresent(running::add);

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the intent source against a fake API server without objects that responds slowly or with
  * errors, which a real server rarely does.
  */
+@Tag("integration")
 class KubernetesIntentSourceTest {
   private static final Duration HEARTBEAT = Duration.ofMillis(100);
   private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);

@@ -29,11 +29,13 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests edge nodes that send reports to a connector over a lossy in-memory network. */
+@Tag("integration")
 class ReportsActorTest {
   private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
   private final InMemoryReportSink sink = new InMemoryReportSink(10_000);
