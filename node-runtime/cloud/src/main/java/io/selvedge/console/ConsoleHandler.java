@@ -109,7 +109,10 @@ final class ConsoleHandler implements HttpHandler {
 
   private void route(HttpExchange exchange) throws IOException, InterruptedException {
     var hosts = headers(exchange, "Host");
-    if (hosts.size() != 1
+    if (hosts.size() > 1) { // RFC 9112, section 3.2. Newer JDKs already reject such a request.
+      throw new QueryException(400, "the request has more than one Host header");
+    }
+    if (hosts.isEmpty()
         || !HOST.matcher(hosts.getFirst()).matches()
         || !headers(exchange, "Origin").stream().allMatch(("http://" + hosts.getFirst())::equals)) {
       throw new QueryException(

@@ -111,7 +111,6 @@ class ConsoleAccessTest {
     }
     for (var header :
         List.of(
-            "Host: localhost:81",
             "Origin: null",
             "Origin: http://localhost:82",
             "Sec-Fetch-Site: same-site",
@@ -120,6 +119,8 @@ class ConsoleAccessTest {
           .as(header)
           .isEqualTo(403);
     }
+    assertThat(console.send(request, "localhost:81", login.cookie(), "Host: localhost:81").status())
+        .isEqualTo(400);
     for (var host : List.of("localhost:81", "127.0.0.1", "[::1]:9000")) {
       var origin = "Origin: http://" + host;
       assertThat(console.send(request, host, login.cookie(), origin).status()).isEqualTo(200);
