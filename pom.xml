@@ -581,7 +581,7 @@
         <configuration>
           <trimStackTrace>true</trimStackTrace>
           <!-- For ./mvnw test. ./selvedge test has its own runner, which also runs the other groups. -->
-          <groups>none()</groups>
+          <groups>none() | integration</groups>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Properties.java</include>

@@ -7,7 +7,9 @@ updates:
     groups:
       libraries:
         update-types: [minor, patch]
-    # pom.xml gives the reason for each of these limits.
+        # ConsoleStaticAssets must change together with these two.
+        exclude-patterns: ["org.webjars.npm:preact", "org.mvnpm:htm"]
+    # The Akka libraries are built for Scala 2.13. pom.xml explains the other limits.
     ignore:
       # Update Akka by hand, when a later release has become open source.
       - dependency-name: "com.typesafe.akka:*"
@@ -35,6 +37,11 @@ updates:
     directory: /deploy/images/cni
     schedule:
       interval: weekly
+    allow:
+      - dependency-type: all # The module has only indirect requirements.
+    groups:
+      cni-plugins:
+        patterns: ["*"]
 
   # The tools that build the documentation site.
   - package-ecosystem: pip

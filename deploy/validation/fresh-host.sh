@@ -47,7 +47,7 @@ fi
 git clone --quiet --no-hardlinks . "$root/selvedge"
 
 inside 'cd /selvedge && ./selvedge demo' | tee "$work/demo.log"
-grep -qE 'encrypt with (the ESP plugin|kernel ESP)' "$work/demo.log" || fail "the demo used libipsec"
+grep -qE 'with (the ESP plugin|kernel ESP)$' "$work/demo.log" || fail "the demo used libipsec"
 [[ -e $root/selvedge/target/dist/libstrongswan-selvedge-esp.so ]] || fail "the plugin was not built"
 inside 'cd /selvedge && ./selvedge test'
 
@@ -57,6 +57,6 @@ if inside "$as_user ./selvedge demo" 2>"$work/demo.log"; then
   fail "the demo ran without root"
 fi
 grep -F './selvedge test --only unit' "$work/demo.log" || fail "$(<"$work/demo.log")"
-inside "$as_user ./selvedge simulate --nodes 20"
+inside "$as_user ./selvedge simulate"
 inside "$as_user ./selvedge test --only unit"
 echo "ALL CHECKS PASSED"

@@ -31,7 +31,7 @@ lock_build() {
   if has flock; then # macOS lacks it.
     flock 9
   fi
-  touch "$checkout/target/started"
+  touch "$checkout/target/started" # The script "stage" gives this time to the build.
 }
 
 is_up_to_date() {

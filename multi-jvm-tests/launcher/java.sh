@@ -13,6 +13,9 @@ exit_with_stored_help() {
 exec_java() {
   local java=("$JAVA_HOME/bin/java" "@$dist/cli.jvmoptions")
   java+=("-Dselvedge.dist=$dist" "-Dselvedge.program=${0##*/}")
+  if [[ $OSTYPE == darwin* ]]; then # cli.jvmoptions names the selector of Linux.
+    java+=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.KQueueSelectorProvider)
+  fi
   if [[ -t 1 ]]; then
     java+=("-Dselvedge.columns=$(terminal_width)")
   fi

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # Finds or installs a JDK and Debian packages. The caller sets $checkout.
 
-# Without -u, because Bash 3.2 on macOS treats an empty array as unset.
-set -eo pipefail
-
 launcher=$checkout/multi-jvm-tests/launcher
 dist=$checkout/target/dist
 lab_packages=(
@@ -34,6 +31,7 @@ is_root() {
 }
 
 # Usage: contains_any "WORD..." ARGUMENT...
+# Succeeds if an argument equals one of the space-separated words.
 contains_any() {
   local argument
   for argument in "${@:2}"; do
@@ -54,15 +52,6 @@ END
   exit 2
 }
 
-# Usage: require_root COMMAND
-require_root() {
-  if [[ $(uname) != Linux ]]; then
-    die_with_alternatives "$1 needs Linux, and this host runs $(uname); use a Debian 13 VM"
-  elif ! is_root; then
-    die_with_alternatives "$1 creates network namespaces; run it as root, for example with sudo"
-  fi
-}
-
 # Sets JAVA_HOME to the first directory that contains a JDK 25.
 use_jdk() {
   local home
@@ -77,47 +66,57 @@ use_jdk() {
 
 find_jdk() {
   use_jdk "$JAVA_HOME" /usr/lib{,64}/jvm/*25* "$HOME"/.sdkman/candidates/java/25* \
-    /Library/Java/JavaVirtualMachines/*25*/Contents/Home "$conda_jdk/lib/jvm" ||
+    /Library/Java/JavaVirtualMachines/*25*/Contents/Home "$conda_jdk/home" ||
     use_jdk "$(readlink -f "$(command -v javac)" | sed 's|/bin/javac$||')"
 }
 
 apt_has_jdk() {
-  has apt-cache && [[ -n $(apt-cache madison $jdk_package 2>/dev/null) ]]
+  # Debian 13 has the package even if its package lists have not been downloaded.
+  grep -qsx VERSION_CODENAME=trixie /etc/os-release ||
+    [[ -n $(apt-cache madison $jdk_package 2>/dev/null) ]]
 }
 
-print_jdk_commands() {
-  # Debian 13 has the package even if its package lists have not been downloaded.
-  if apt_has_jdk || grep -qsE '^(VERSION_CODENAME=trixie|ID=ubuntu)' /etc/os-release; then
-    echo "apt-get update"
-    echo "apt-get install -y $jdk_package"
+print_jdk_advice() {
+  echo "a JDK 25 is required; set JAVA_HOME, or install one:"
+  if apt_has_jdk || grep -qsx ID=ubuntu /etc/os-release; then
+    echo "  sudo apt-get update"
+    echo "  sudo apt-get install -y $jdk_package"
   elif has apt-get; then
-    echo "apt-get update"
-    echo "apt-get install -y ca-certificates extrepo"
-    echo "extrepo enable temurin"
-    echo "apt-get update"
-    echo "apt-get install -y temurin-25-jdk"
+    echo "  sudo apt-get update"
+    echo "  sudo apt-get install -y ca-certificates extrepo"
+    echo "  sudo extrepo enable temurin"
+    echo "  sudo apt-get update"
+    echo "  sudo apt-get install -y temurin-25-jdk"
   elif has dnf; then
-    echo "dnf install -y java-25-openjdk-devel"
-  elif has zypper; then
-    echo "zypper install -y java-25-openjdk-devel"
-  elif has pacman; then
-    echo "pacman -S jdk25-openjdk"
-  elif has apk; then
-    echo "apk add openjdk25-jdk"
+    echo "  sudo dnf install -y java-25-openjdk-devel"
+  elif has brew; then
+    echo "  brew install --cask temurin@25"
+  else
+    echo "  micromamba create -y -n jdk -c conda-forge openjdk=25"
+    echo "  micromamba activate jdk"
   fi
 }
 
 die_without_jdk() {
-  local commands
-  commands=$(print_jdk_commands)
-  if [[ $(uname) == Darwin ]]; then
-    die $'a JDK 25 is required; set JAVA_HOME, or run:\n  brew install --cask temurin@25'
-  elif [[ -z $commands ]]; then
-    die "a JDK 25 is required; set JAVA_HOME to one, or install micromamba and try again"
+  local advice
+  advice=$(print_jdk_advice)
+  if is_root; then
+    advice=${advice//sudo /}
   fi
-  log "a JDK 25 is required; set JAVA_HOME, or run these commands as root:"
-  echo "  ${commands//$'\n'/$'\n  '}" >&2
-  exit 2
+  die "$advice"
+}
+
+# Usage: die_without_packages PACKAGE...
+die_without_packages() {
+  if [[ $SELVEDGE_INSTALL == no ]] && ! find_jdk; then
+    log "$(print_jdk_advice)"
+  fi
+  if ! has apt-get; then
+    die_with_alternatives "this command needs Debian or Ubuntu, with the packages $*"
+  elif [[ $SELVEDGE_INSTALL == no ]]; then
+    die_with_alternatives "packages are missing; as root, run: apt-get install $*"
+  fi
+  die_with_alternatives "run this command as root, so that it can install the packages $*"
 }
 
 install_conda_jdk() {
@@ -126,18 +125,19 @@ install_conda_jdk() {
   micromamba create -qy -p "$conda_jdk" --override-channels -c conda-forge openjdk=25 openssl >&2 ||
     die_without_jdk
   if [[ -r $certificates ]]; then # Maven must trust the host's CAs, such as that of a proxy.
-    rm "$conda_jdk/lib/jvm/lib/security/cacerts" # It is a hard link into micromamba's cache.
     "$conda_jdk/bin/openssl" pkcs12 -export -nokeys -in "$certificates" -passout pass: \
-      -jdktrust anyExtendedKeyUsage -certpbe NONE -nomac \
-      -out "$conda_jdk/lib/jvm/lib/security/cacerts"
-    chmod a+r "$conda_jdk/lib/jvm/lib/security/cacerts"
+      -jdktrust anyExtendedKeyUsage -certpbe NONE -nomac -out "$conda_jdk/cacerts" ||
+      die "failed to copy the CA certificates of $certificates to the JDK"
+    mv "$conda_jdk/cacerts" "$conda_jdk/lib/jvm/lib/security/cacerts"
   fi
+  ln -s lib/jvm "$conda_jdk/home" # An interrupted installation lacks this link.
 }
 
 apt_get() {
   DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 "$@"
 }
 
+# Runs in a subshell, whose end removes policy-rc.d.
 install_debian_packages() (
   # Prevents the packages from starting their daemons, such as strongSwan and PostgreSQL.
   if [[ ! -e /usr/sbin/policy-rc.d ]]; then
@@ -151,62 +151,70 @@ install_debian_packages() (
   fi
 )
 
+may_use() {
+  [[ $SELVEDGE_INSTALL != no ]] && has "$1"
+}
+
 # Usage: set_up [PACKAGE...]
-# Installs a JDK and these Debian packages if they are missing, and sets JAVA_HOME.
+# Installs these Debian packages and a JDK if they are missing, and sets JAVA_HOME.
 set_up() {
-  local missing=() package can_use_apt=no conda=''
+  local missing=() package
   for package in "$@"; do
     if [[ $(dpkg-query -Wf '${db:Status-Status}' "$package" 2>&1) != installed* ]]; then
       missing+=("$package")
     fi
   done
-  if [[ ${#missing[@]} == 0 ]] && find_jdk; then
-    return
+  if [[ ${#missing[@]} != 0 ]] || ! find_jdk; then
+    install_missing "${missing[@]}"
+    find_jdk || die_without_jdk
   fi
-
-  if [[ $SELVEDGE_INSTALL != no ]] && has apt-get && is_root; then
-    can_use_apt=yes
-    apt_get update || log "apt-get update failed, so the package lists may be out of date"
-  elif [[ ${#missing[@]} != 0 ]]; then
-    die_without_packages "${missing[@]}"
-  fi
-  if ! find_jdk; then
-    if [[ $can_use_apt == yes ]] && apt_has_jdk; then
-      missing=("$jdk_package" "${missing[@]}")
-    elif [[ $SELVEDGE_INSTALL != no ]] && has micromamba; then
-      conda="OpenJDK 25 from conda-forge in $conda_jdk"
-    else
-      die_without_jdk
-    fi
-  fi
-
-  log "installing $conda${conda:+${missing:+, and }}${missing:+the Debian packages }${missing[*]}"
-  if [[ ${#missing[@]} != 0 ]]; then
-    install_debian_packages "${missing[@]}"
-  fi
-  if [[ -n $conda ]]; then
-    install_conda_jdk
-  fi
-  find_jdk || die_without_jdk
 }
 
-die_without_packages() {
-  if has apt-get; then
-    die_with_alternatives "packages are missing; run as root: apt-get install $*"
+# Usage: install_missing [PACKAGE...]
+install_missing() {
+  local can_use_apt=no
+  if may_use apt-get && is_root; then
+    can_use_apt=yes
+    apt_get update || log "apt-get update failed, so the package lists may be out of date"
+  elif [[ $# != 0 ]]; then
+    die_without_packages "$@"
   fi
-  die_with_alternatives "this command needs Debian or Ubuntu, with the packages $*"
+
+  if find_jdk; then
+    log "installing the Debian packages $*"
+    install_debian_packages "$@"
+  elif [[ $can_use_apt == yes ]] && apt_has_jdk; then
+    log "installing the Debian packages $jdk_package $*"
+    install_debian_packages $jdk_package "$@"
+  elif may_use micromamba; then
+    log "installing OpenJDK 25 from conda-forge in $conda_jdk${1:+, and the Debian packages $*}"
+    [[ $# == 0 ]] || install_debian_packages "$@"
+    install_conda_jdk
+  else
+    die_without_jdk
+  fi
+}
+
+# Usage: set_up_as_root PACKAGE...
+set_up_as_root() {
+  if [[ $(uname) != Linux ]]; then
+    die_with_alternatives "this command needs Linux, such as a virtual machine with Debian 13"
+  fi
+  set_up "$@"
+  if ! is_root; then
+    die_with_alternatives "run this command as root: sudo JAVA_HOME=$JAVA_HOME ./selvedge ..."
+  fi
 }
 
 # Usage: set_up_lab COMMAND [ARGUMENT...]
 # Installs everything that a command needs to start a lab.
 set_up_lab() {
   local packages=("${lab_packages[@]}" "${plugin_packages[@]}")
-  require_root "./selvedge $1"
   case " $* " in
     *" --kubelet "*) packages+=("${kubelet_packages[@]}") ;;
     " soak "*) packages+=(gnuplot-nox) ;;
     " bench dns "*) packages+=(dnsperf knot unbound) ;;
     " bench throughput "*) packages+=(ethtool iperf3 nebula strongswan-swanctl) ;;
   esac
-  set_up "${packages[@]}"
+  set_up_as_root "${packages[@]}"
 }

@@ -21,7 +21,7 @@ class DemoIT {
   void passesAllChecksAndCleansUp(@TempDir Path directory)
       throws IOException, InterruptedException {
     try (var demo =
-        DemoUnderTest.start(directory, "--cut-seconds", "25", "--restart", "edge1,cloud1")) {
+        ForkedDemo.start(directory, "--cut-seconds", "25", "--restart", "edge1,cloud1")) {
       demo.assertPassesAndCleansUp(Duration.ofMinutes(4));
       assertThat(demo.forked().readOutput())
           .containsPattern("encrypt with (kernel ESP|the ESP plugin)\n");

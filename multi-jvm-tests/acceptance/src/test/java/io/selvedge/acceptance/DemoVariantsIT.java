@@ -22,24 +22,24 @@ class DemoVariantsIT {
   @Test
   void passesAllChecksWithThreeClusters(@TempDir Path directory)
       throws IOException, InterruptedException {
-    try (var demo = DemoUnderTest.start(directory, "--clusters", "--cut-seconds", "15")) {
+    try (var demo = ForkedDemo.start(directory, "--clusters", "--cut-seconds", "15")) {
       demo.assertPassesAndCleansUp(Duration.ofMinutes(5));
     }
   }
 
   @Test
   void cleansUpWhenInterrupted(@TempDir Path directory) throws IOException, InterruptedException {
-    try (var demo = DemoUnderTest.start(directory)) {
+    try (var demo = ForkedDemo.start(directory)) {
       var forked = demo.forked();
-      assertThat(Await.until(Duration.ofSeconds(150), () -> DemoUnderTest.runningCharons() >= 3))
+      assertThat(Await.until(Duration.ofSeconds(150), () -> ForkedDemo.runningCharons() >= 3))
           .as(forked.readOutput())
           .isTrue();
-      assertThat(DemoUnderTest.leftovers()).as("before").isNotEmpty();
+      assertThat(ForkedDemo.leftovers()).as("before").isNotEmpty();
       forked.interrupt();
       assertThat(forked.process().waitFor(45, TimeUnit.SECONDS)).isTrue();
       assertThat(forked.process().exitValue()).isNotZero();
       assertThat(forked.readOutput()).contains("interrupted: cleaning up");
-      assertThat(DemoUnderTest.leftovers()).isEmpty();
+      assertThat(ForkedDemo.leftovers()).isEmpty();
     }
   }
 }

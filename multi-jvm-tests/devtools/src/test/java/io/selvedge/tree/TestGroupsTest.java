@@ -41,7 +41,7 @@ class TestGroupsTest {
 
   private static List<String> groups() throws IOException {
     var script = SourceTree.ROOT.resolve("multi-jvm-tests/launcher/test");
-    return matches(script, "(?m)^\\w+_groups=\"(.*)\"$")
+    return matches(script, "(?m)^\\w+_groups=\"([a-z ]*)\"$")
         .flatMap(names -> Stream.of(names.split(" ")))
         .toList();
   }

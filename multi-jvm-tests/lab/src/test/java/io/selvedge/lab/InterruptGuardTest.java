@@ -38,7 +38,7 @@ class InterruptGuardTest {
             .start();
     try (var output = work.inputReader()) {
       assertThat(output.readLine()).isEqualTo("at work");
-      ProcessRunner.run(List.of("kill", "-" + signal, Long.toString(work.pid())), "");
+      ProcessRunner.run(List.of("bash", "-c", "kill -%s %d".formatted(signal, work.pid())), "");
       assertThat(output.lines()).containsExactly("interrupted: cleaning up", "tidied up");
       assertThat(work.waitFor(30, TimeUnit.SECONDS)).isTrue();
       assertThat(work.exitValue()).isNotZero();

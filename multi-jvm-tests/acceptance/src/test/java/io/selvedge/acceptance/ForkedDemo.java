@@ -16,15 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A run of {@code selvedge demo} in its own process. Closing it interrupts the demo. */
-record DemoUnderTest(ForkedSelvedge forked, Path report) implements AutoCloseable {
+record ForkedDemo(ForkedSelvedge forked, Path report) implements AutoCloseable {
   private static final Path LAB = Path.of("/run/selvedge-lab/demo");
 
-  static DemoUnderTest start(Path directory, String... options) throws IOException {
+  static ForkedDemo start(Path directory, String... options) throws IOException {
     var report = directory.resolve("report.json");
     var command = new ArrayList<>(List.of("demo", "--report", report.toString()));
     command.addAll(List.of(options));
     var output = directory.resolve("demo.out");
-    return new DemoUnderTest(ForkedSelvedge.start(output, command.toArray(String[]::new)), report);
+    return new ForkedDemo(ForkedSelvedge.start(output, command.toArray(String[]::new)), report);
   }
 
   void assertPassesAndCleansUp(Duration timeout) throws IOException, InterruptedException {
