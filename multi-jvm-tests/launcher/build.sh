@@ -35,7 +35,8 @@ lock_build() {
 }
 
 is_up_to_date() {
-  local inputs=(
+  local inputs
+  inputs=(
     "$checkout"/{.mvn,deploy/chart,deploy/units} "$launcher/stage"
     "$checkout"/{.,*,*/*}/pom.xml "$checkout"/{cluster-core,actors,dns,*/*}/src/main
     "$checkout"/node-runtime/cli/src/build
