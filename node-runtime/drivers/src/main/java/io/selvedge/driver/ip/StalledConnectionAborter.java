@@ -31,7 +31,8 @@ public record StalledConnectionAborter(CommandRunner commands, int port) {
   private static final Pattern SS_LINE = Pattern.compile(SS_PEER + " +timer:\\(on,[^,]*,(\\d+)\\)");
 
   /** Matches the remote end of a connection, and the milliseconds since it last sent data. */
-  private static final Pattern SS_IDLE = Pattern.compile(":\\d+ +(\\S+:\\d+)\\s.* lastrcv:(\\d+)");
+  private static final Pattern SS_IDLE =
+      Pattern.compile("(?m)^(?:\\S+ +){3}(\\S+:\\d+)\\h.* lastrcv:(\\d+)");
 
   private static final int KILL_BATCH_SIZE = 50;
 
