@@ -186,8 +186,9 @@ public final class OfflineAuthorityRunner {
    * Selects the spare's Communities, the grants of their members at its site, and all revocations.
    */
   private static boolean isNeededBySpare(SignedRecord record, NodeGrant spare) {
-    if (record.scope() instanceof Scope.OfCommunity(var name)) {
-      return spare.communities().contains(name);
+    // With a record pattern here, javac 25.0.1 and 25.0.2 generate bytecode that the JVM rejects.
+    if (record.scope() instanceof Scope.OfCommunity community) {
+      return spare.communities().contains(community.name());
     }
     return switch (record.decodePayload()) {
       case Revocation _ -> record.scope() instanceof Scope.Fabric;
