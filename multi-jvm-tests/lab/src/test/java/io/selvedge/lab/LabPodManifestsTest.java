@@ -10,10 +10,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the authority reads the pods and policies of {@code examples/network-policy}. */
+/**
+ * Tests that the authority reads the pods and policies of {@code examples/network-policy}. Needs
+ * ip(8).
+ */
+@Tag("kernel")
 class LabPodManifestsTest {
   private static final Path EXAMPLE = Path.of("../../examples/network-policy");
 
