@@ -14,9 +14,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param code the kind of problem, such as the name of the failed component or check
  * @param subject the affected object, such as {@code nodes/edge1}, or its file; may be empty
+ * @param message the cause, in one short line
  * @param fix what the user can do; empty if nothing is known
+ * @param details the evidence and the consequences, which are shown only on request
  */
-public record Problem(String code, Severity severity, String subject, String message, String fix)
+public record Problem(
+    String code,
+    Severity severity,
+    String subject,
+    String message,
+    String fix,
+    List<String> details)
     implements Comparable<Problem> {
   private static final Comparator<Problem> ORDER =
       Comparator.comparing(Problem::toString)
@@ -28,6 +36,14 @@ public record Problem(String code, Severity severity, String subject, String mes
   public enum Severity {
     ERROR,
     WARNING
+  }
+
+  public Problem {
+    details = List.copyOf(details);
+  }
+
+  public Problem(String code, Severity severity, String subject, String message, String fix) {
+    this(code, severity, subject, message, fix, List.of());
   }
 
   /** Creates an error to which the caller adds the code and the subject. */
@@ -73,15 +89,15 @@ public record Problem(String code, Severity severity, String subject, String mes
   }
 
   public Problem withCode(String newCode) {
-    return new Problem(newCode, severity, subject, message, fix);
+    return new Problem(newCode, severity, subject, message, fix, details);
   }
 
   public Problem withSeverity(Severity newSeverity) {
-    return new Problem(code, newSeverity, subject, message, fix);
+    return new Problem(code, newSeverity, subject, message, fix, details);
   }
 
   public Problem withSubject(String newSubject) {
-    return new Problem(code, severity, newSubject, message, fix);
+    return new Problem(code, severity, newSubject, message, fix, details);
   }
 
   public Problem aboutNode(String name) {
@@ -89,7 +105,13 @@ public record Problem(String code, Severity severity, String subject, String mes
   }
 
   public Problem withMessage(String newMessage) {
-    return new Problem(code, severity, subject, newMessage, fix);
+    return new Problem(code, severity, subject, newMessage, fix, details);
+  }
+
+  /** Returns a copy with further lines of details. */
+  public Problem withDetails(String... lines) {
+    var all = Stream.concat(details.stream(), Stream.of(lines)).toList();
+    return new Problem(code, severity, subject, message, fix, all);
   }
 
   /** Returns a copy whose message starts with the given context. */
@@ -99,7 +121,9 @@ public record Problem(String code, Severity severity, String subject, String mes
 
   /** Returns this problem with the given fix if it has none of its own. */
   public Problem withDefaultFix(String defaultFix) {
-    return fix.isEmpty() ? new Problem(code, severity, subject, message, defaultFix) : this;
+    return fix.isEmpty()
+        ? new Problem(code, severity, subject, message, defaultFix, details)
+        : this;
   }
 
   /**
