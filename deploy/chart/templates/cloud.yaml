@@ -5,7 +5,7 @@
 {{- $_ = set $node "image" (include "selvedge.cloudImage" .) }}
 {{- $_ = set $node "resources" .Values.connector.resources }}
 
-{{- /* Selects the Node by name: a FabEdge connector has the same label and uses the same ports. */}}
+{{- /* Selects the Node by name: other connectors have the same label. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
 {{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list (include "selvedge.authorityNode" .)))) }}
 {{- $_ = set $roles "nodeSelectorTerms" (prepend (rest $roles.nodeSelectorTerms) $named) }}

@@ -45,14 +45,13 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling, with
- * the real images on real kubelets, and then that of a release of {@code selvedge install}. FabEdge
- * initially manages edge3. Requires root.
+ * the real images on real kubelets, and then that of a release of {@code selvedge install}.  Requires root.
  */
 @Tag("kubernetes")
 @ResourceLock("large-lab")
 class HelmIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
-  private static final Path FABEDGE = Path.of("src/test/resources/fabedge").toAbsolutePath();
+  
   private static final String UPGRADE =
       "helm upgrade selvedge deploy/chart -n selvedge --values values.yaml ";
 
@@ -73,14 +72,13 @@ class HelmIT {
   }
 
   @Test
-  void installsUpgradesMigratesAndUninstalls(@TempDir Path home) throws Exception {
+  void installsUpgradesAndUninstalls(@TempDir Path home) throws Exception {
     session.down();
     session
         .withKubelets()
-        .withBeforeInstall(this::setUpFabEdge)
+        .withBeforeInstall(this::recordHostsAndStartTime)
         .up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), TIMEOUT);
-    awaitHealthy("cloud1", "edge1", "edge2");
-    var start =
+ awaitHealthy("cloud1", "edge1", "edge2", "edge3"); var start =
         Files.getLastModifiedTime(lab().files().resolve("workstation/authority")).toInstant();
     progress.print(
         "FIGURE from helm install to the first healthy edge: %d s"
@@ -99,12 +97,10 @@ class HelmIT {
     checkRestoreAfterConnectorDiskLoss();
     checkReinstallNeedsNoManualSteps();
     commands.checkReleaseOfPlainHelmIsAdopted();
-    checkMigrationFromFabEdgeAndBack();
-    checkUninstallRestoresHosts();
+    checkAgentWaitsUntilFabEdgeIsRemoved(); checkUninstallRestoresHosts();
 
     commands.purge(); // 'selvedge install' requires this after a purge with kubectl.
-    offerAllEdgesToSelvedge();
-    commands.checkInterruptedInstallIsCompleted();
+    sh("kubectl label node edge1 node-role.kubernetes.io/edge="); commands.checkInterruptedInstallIsCompleted();
     commands.checkSecondRunChangesNothing();
     commands.checkConnectivityTest();
     commands.checkReinstallReusesTheAuthority();
@@ -229,21 +225,7 @@ class HelmIT {
         .toList();
   }
 
-  /** Makes edge1 an edge again, and retires FabEdge, so that the next agent takes over edge3. */
-  private void offerAllEdgesToSelvedge() {
-    sh("kubectl label node edge1 node-role.kubernetes.io/edge=");
-    sh("kubectl -n fabedge delete deployment fabedge-operator");
-    sh("kubectl label node edge3 selvedge.io/migration-");
-  }
-
-  private void setUpFabEdge(Lab lab) {
-    runOnHost("edge3", "source " + FABEDGE.resolve("host.sh"));
-    ProcessRunner.runOrThrow(
-        lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())), "");
-    assertThat(migrate("inspect"))
-        .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "UDP port 3478");
-    assertThat(migrate("prepare")).contains("continues to manage its 1 existing edges");
-    List.of("cloud1", "edge1", "edge2").forEach(node -> before.put(node, state(node)));
+  private void recordHostsAndStartTime(Lab lab) { List.of("cloud1", "edge1", "edge2", "edge3").forEach(node -> before.put(node, state(node)));
     Thread.ofVirtual()
         .start(() -> {
           Await.until(
@@ -313,10 +295,8 @@ class HelmIT {
   private void checkKubectlPlugin() {
     assertThat(sh("kubectl selvedge get fabric")).contains("beijing", "10.244.0.0/16");
     assertThat(images())
-        .containsPattern("edge1 .* localhost/selvedge-edge:.* localhost/selvedge-strongswan:")
-        .doesNotContain("edge3");
-    assertThat(images().lines().map(line -> line.split(" ", 2)[0]))
-        .containsExactly("cloud1", "edge1", "edge2");
+        .containsPattern("edge1 .* localhost/selvedge-edge:.* localhost/selvedge-strongswan:");
+    assertThat(images().lines().map(line -> line.split(" ", 2)[0])).containsExactly("cloud1", "edge1", "edge2", "edge3");
     assertThat(
             sh(
                 "nsenter --all --target=%d /usr/bin/selvedge status"
@@ -368,11 +348,10 @@ class HelmIT {
           "--tag next --values kubeedge.yaml --set connector.resources.requests.cpu=260m");
       sh("kubectl selvedge rollout");
       assertThat(images().lines())
-          .hasSize(3)
-          .allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
+          .hasSize(4).allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
       var reports = Pinger.stop(List.of(toEdge, toCloud));
       progress.print(
-          "FIGURE rolling update of three nodes in %d s: %s"
+          "FIGURE rolling update of four nodes in %d s: %s"
               .formatted(Duration.between(start, Instant.now()).toSeconds(), reports));
       assertThat(reports).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
       var lookups = List.of(dnsOnEdge1.stop(), dnsOnEdge2.stop());
@@ -504,11 +483,7 @@ class HelmIT {
     assertThat(sh("kubectl get nodes -o jsonpath={..conditions[*].type}"))
         .doesNotContain("Selvedge");
     awaitOriginalState("edge1");
-    // An interrupted cleanup pod would leave directories on edge3, whose state is compared
-    // later.
-    sh(
-        "kubectl -n selvedge wait pod -l app.kubernetes.io/name=selvedge-uninstall"
-            + " --field-selector=spec.nodeName=edge3 --for=condition=Ready --timeout=2m");
+    awaitOriginalState("edge3");
     sh("helm install selvedge deploy/chart -n selvedge --values installed.yaml");
     long previousAgent = lab().process("edge2").pid().orElseThrow();
     lab().kubelet("edge2").unblock();
@@ -548,33 +523,14 @@ class HelmIT {
             () -> sh("kubectl selvedge history edge1 edge2 2>&1 || true").contains("established"));
   }
 
-  private void checkMigrationFromFabEdgeAndBack() {
-    assertThatThrownBy(() -> migrate("take", "edge1", "--back"))
-        .hasMessageContaining("FabEdge never managed this node");
-    assertThat(migrate("inspect"))
-        .containsPattern("edge3 +fabedge +10.244.3.0/24 +beijing.connector +differs")
-        .contains(
-            "edge3: it would lose its tunnel to tianjin.edge1",
-            "the connector would lose its tunnel to tianjin.connector");
-    assertThat(JsonSchemas.violations("migration.schema.json", migrate("inspect", "-o", "json")))
-        .isEmpty();
-    var pod = lab().podAddress("edge3-a");
-    before.put("edge3", state("edge3"));
+  private void checkAgentWaitsUntilFabEdgeIsRemoved() {
+    var termination = "kubectl -n selvedge get pods --field-selector=spec.nodeName=edge3 -o jsonpath={..terminated.message}";
+    runOnHost("edge3", "touch /etc/cni/net.d/fabedge.conflist");
+    lab().process("edge3").kill();
+    await().atMost(TIMEOUT).until(() -> sh(termination).contains("still has FabEdge's network"));
 
-    migrate("take", "edge3");
-    assertThat(state("edge3").toString())
-        .doesNotContain("FABEDGE", "192.168.50.1 dev eth0 table 220", "net.d/fabedge.conflist")
-        .contains("networks/selvedge/" + pod, "br-fabedge");
-    try (var pinger = ping("cloud1", "edge3")) {
-      LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
-    }
-    assertThat(lab().podAddress("edge3-a")).isEqualTo(pod);
-
-    migrate("take", "edge3", "--back");
-    assertThat(HostState.difference(before.get("edge3"), state("edge3")))
-        .as("only the files of Selvedge, such as keys, remain")
-        .allMatch(line -> line.matches("\\+ file: .*/(etc|lib|run)/selvedge.*"));
-    ProcessRunner.runOrThrow(lab().netns("edge3").command(List.of("fping", pod)), "");
+    runOnHost("edge3", "rm /etc/cni/net.d/fabedge.conflist");
+    awaitHealthy("edge3");
   }
 
   private void checkUninstallRestoresHosts() {
@@ -662,15 +618,7 @@ class HelmIT {
         from + "->" + to, lab().netns(from + "-a"), null, lab().podAddress(to + "-a"));
   }
 
-  private String migrate(String... arguments) {
-    var command =
-        new ArrayList<>(
-            List.of(
-                "migrate", "--kubeconfig=" + lab().files().resolve("kubernetes/admin.kubeconfig")));
-    command.addAll(List.of(arguments));
-    return ProcessRunner.runOrThrow(
-        lab().netns("cloud1").command(JvmCommand.of(DevTools.class.getName(), command)), "");
-  }
+  
 
   private String sh(String line) {
     return ProcessRunner.runOrThrow(lab().shellCommand("set -o pipefail; " + line), "");

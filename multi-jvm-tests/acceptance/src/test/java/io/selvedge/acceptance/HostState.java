@@ -20,7 +20,6 @@ final class HostState {
       """
       part() { "${@:2}" 2>/dev/null | grep -vE 'veth|fe80:|KUBE-|^[#*]|^COMMIT|^:[A-Z]+ ACCEPT' | sed "s|^|$1: |"; }
       tables() { { nft list tables || echo "nft fails"; } | grep -vE ' ip6? (filter|nat|mangle)$'; }
-      sets() { ipset save | sed 's/ initval.*//'; }
       settings() { sysctl -a -r '^net[.](ipv4|ipv6|core)' | grep -v fastopen_key; }
       daemons() { for pid in $(ip netns pids "$0"); do grep -xE 'charon.*|java|fping' /proc/$pid/comm; done; }
       part link ip -br link
@@ -31,7 +30,6 @@ final class HostState {
       part policy ip xfrm policy
       part nft tables
       part iptables iptables-save
-      part ipset sets
       part sysctl settings
       part process daemons
       part file find "$@"

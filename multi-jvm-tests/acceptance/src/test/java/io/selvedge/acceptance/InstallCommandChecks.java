@@ -35,10 +35,10 @@ record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path h
             .formatted(LabUnderTest.checkout().toAbsolutePath(), home));
   }
 
-  /** Upgrades the three nodes that FabEdge does not manage. Passes only the changed values. */
+  /** Upgrades all nodes. Passes only the changed values. */
   void upgrade(String options) {
     assertThat(selvedge("upgrade " + options))
-        .contains("3 of 3 nodes updated, 0 pending, 0 offline");
+        .contains("4 of 4 nodes updated, 0 pending, 0 offline");
   }
 
   String install() {
@@ -46,7 +46,7 @@ record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path h
   }
 
   void checkReleaseOfPlainHelmIsAdopted() {
-    assertThat(selvedge(INSTALL)).contains("no keys were created", "3 of 3 nodes are healthy");
+    assertThat(selvedge(INSTALL)).contains("no keys were created", "4 of 4 nodes are healthy");
     assertThat(home.resolve(".selvedge")).doesNotExist();
   }
 

@@ -30,7 +30,7 @@ class CommandConventionsTest {
       Set.of(
           ("backup,cds-train,cert verify,cert view,cluster list,"
                   + "completion,console,convergence,describe,diff,dns-log,doctor,"
-                  + "get,help,history,man,migrate inspect,node,"
+                  + "get,help,history,man,node,"
                   + "ping,resolve,rollout,service,status,support-bundle,swanctl,"
                   + "topology,validate,version,why-not")
               .split(","));

@@ -27,7 +27,7 @@ class ManualCommandTest {
         .isZero();
     assertThat(directory.resolve("selvedge.1"))
         .content()
-        .contains("selvedge\\-migrate(1)", ".SH EXIT STATUS");
+        .contains("selvedge\\-install(1)", ".SH EXIT STATUS");
     assertThat(directory.resolve("selvedge-node-uninstall.1"))
         .content()
         .contains("\\-\\-purge", "default: /etc/selvedge/node.conf", "systemctl stop selvedge");

@@ -60,7 +60,6 @@ final class CliPage {
           "connectivity test", "connectivity.schema.json",
           "dns-log", "queries.schema.json",
           "doctor", "checks.schema.json",
-          "migrate inspect", "migration.schema.json",
           "why-not", "explain.schema.json");
 
   private final List<Path> files = SourceTree.files();

@@ -90,8 +90,6 @@ class OperatorIT {
     node("worker9", "worker");
     node("edge1", "edge");
     node("edge2", "edge");
-    node("edge8", "edge");
-    kubernetes.kubectl("label", "node/edge8", "selvedge.io/migration=pending");
     access = ChartDeployer.cloudNodeAccess(kubernetes);
     try (var source =
         new KubernetesIntentSource(
@@ -154,18 +152,18 @@ class OperatorIT {
   }
 
   private void checkCleanupRemovesOnlyOwnFields() throws IOException {
-    kubernetes.kubectl("annotate", "node/edge8", "fabedge.io/subnets=10.245.8.0/24");
+    kubernetes.kubectl("annotate", "node/worker9", "fabedge.io/subnets=10.245.8.0/24");
     try (var api = new KubeApiClient(access)) {
       var condition = Map.of("type", "SelvedgeHealthy", "status", "True");
       api.applyStatus(
           IntentObjectKind.NODE,
           "selvedge",
-          new ObjectMetaBuilder().withName("edge8").build(),
+          new ObjectMetaBuilder().withName("worker9").build(),
           Map.of("status", Map.of("conditions", List.of(condition))));
       assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
     }
     assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
-    assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");
+    assertThat(get("node/worker9", "{.status.conditions[*].type}")).isEqualTo("Ready");
   }
 
   private void checkMirrorPodsAreRejectedAndIgnored() throws IOException {

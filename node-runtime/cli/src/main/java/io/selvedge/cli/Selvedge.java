@@ -48,7 +48,6 @@ public final class Selvedge {
           "install",
           "invite",
           "man",
-          "migrate",
           "ping",
           "revoke",
           "rollback",
@@ -178,7 +177,6 @@ public final class Selvedge {
       case "clean-nodes" -> new CleanNodesCommand();
       case "cluster" -> new ClusterSetCommand();
       case "man" -> new ManPageCommand();
-      case "migrate" -> new MigrateCommand();
       case "completion" -> new CompletionCommand();
       case "connectivity" -> new ConnectivityCommand();
       case "console" -> new ConsoleCommand();

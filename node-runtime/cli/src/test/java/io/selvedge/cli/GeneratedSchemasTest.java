@@ -80,7 +80,6 @@ class GeneratedSchemasTest {
     "cli, describe, cli.DescribeCommand$Output",
     "cli, get, cli.GetCommand$Output",
     "cli, diff, cli.DiffOutput",
-    "cli, migration, kube.setup.MigrationReport",
     "cli, clusters, cli.ClusterSetListCommand$Output"
   })
   void schemaMatchesRecord(String module, String name, String record) throws Exception {

@@ -68,7 +68,7 @@ final class ClusterSetTokenReconciler {
         }
         desired = token == null ? "" : token.text();
       }
-      // A token of FabEdge is not removed, because its operator would write it again.
+      // A token that Selvedge did not issue is not removed.
       if (!desired.equals(object.getValue())
           && (!desired.isEmpty() || object.getValue().startsWith(ClusterSetToken.PREFIX))) {
         changes.put(name, desired);

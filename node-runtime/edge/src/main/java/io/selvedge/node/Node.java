@@ -162,7 +162,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
     SecretFile.createDirectories(settings.dataDir());
     DataFormatVersionCheck.requireSupported(settings.dataDir());
     var lock = DirectoryLock.acquire(settings.dataDir());
-    new SysctlBackup(settings.dataDir()).save(settings.cniBridge());
+    new SysctlBackup(settings.dataDir()).save();
     var reporting = new ReportWiring();
     statusRegistry
         .problems()

@@ -81,7 +81,6 @@ class PrivilegesIT {
               component, new OperatorInputs.AgentPodSettings(workloads, 1), join);
       PODS.put(component, pod.path("spec"));
     }
-    PODS.put("give-back", FabEdgeRollbackPod.forNode("edge1", workloads).path("spec"));
   }
 
   @Test

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Texts;
 import java.util.ArrayList;
@@ -92,12 +91,7 @@ final class HelmValueDetector {
         && (!choices.isDeployed() || choices.framework() != null)) {
       values.addDefaults(presets.apply(framework), "the preset for " + framework);
     }
-    if (!choices.isDeployed()
-        && facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator) {
-      new FabEdgeOperatorDeployment(operator)
-          .chartValues()
-          .forEach((key, value) -> values.detect("cluster." + key, value, "FabEdge's operator"));
-    }
+    
     detectName();
     detectCni(framework);
     detectCidrs(framework);
@@ -397,14 +391,10 @@ final class HelmValueDetector {
     var path = "cluster.connectorNode";
     values.detect(
         path, facts.fabric().at("/spec/connectors/0/node").asText(), "the existing Fabric");
-    var fabEdge =
-        facts.all("Pod").stream()
-            .filter(PreflightChecks::isFabEdgeConnector)
-            .map(pod -> pod.at("/spec/nodeName").asText())
-            .toList();
+    
     var candidates =
         cloudNodes().stream()
-            .filter(node -> !fabEdge.contains(KubeObjects.name(node)))
+            
             .filter(node -> !KubeObjects.name(node).equals(values.text("cluster.authorityNode")))
             .toList();
     detectOnly(

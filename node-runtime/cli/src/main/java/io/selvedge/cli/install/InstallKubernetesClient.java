@@ -122,7 +122,7 @@ record InstallKubernetesClient(KubeApiClient client) {
                   + URLEncoder.encode(next, StandardCharsets.UTF_8));
       for (var pod : page.path("items")) {
         if (!KubernetesClusterFacts.hostPorts(pod.path("spec")).isEmpty()
-            || PreflightChecks.isFabEdgeConnector(pod)
+            || PreflightChecks.isFabEdgePod(pod)
             || AgentPod.isMirror(pod)
             || KubeObjects.label(pod, "tier").equals("control-plane")) {
           objects.add(((ObjectNode) pod).put("kind", "Pod"));

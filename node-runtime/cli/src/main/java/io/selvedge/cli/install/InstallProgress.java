@@ -36,25 +36,25 @@ record InstallProgress(
             .map(pod -> pod.at("/spec/nodeName").asText())
             .collect(Collectors.toSet());
     var waiting = new ArrayList<String>();
-    var excluded = new ArrayList<String>();
+    var offline = new ArrayList<String>();
     int healthy = 0;
     for (var node : facts.nodes()) {
       var name = KubeObjects.name(node);
       if (!hasRole(node)) {
         continue;
       }
-      if (PreflightChecks.isOffline(node) || PreflightChecks.isAwaitingMigration(node)) {
-        excluded.add(name);
+      if (PreflightChecks.isOffline(node) ) {
+        offline.add(name);
       } else if (ready.contains(name)) {
         healthy++;
       } else {
         waiting.add(name);
       }
     }
-    if (!excluded.isEmpty()) {
+    if (!offline.isEmpty()) {
       notes.add(
-          "these nodes are offline or still managed by FabEdge, and were not awaited: "
-              + KubernetesClusterFacts.summarize(excluded));
+          "these nodes are offline, and were not awaited: "
+              + KubernetesClusterFacts.summarize(offline));
     }
     var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
     var rollout = rolloutStatus(facts);
@@ -65,7 +65,7 @@ record InstallProgress(
       step = rollout.message();
     } else if (!waiting.isEmpty() || healthy == 0) {
       step = count + "; waiting for " + KubernetesClusterFacts.summarize(waiting);
-    } else if (excluded.isEmpty() && !KubeObjects.isTrue(fabric, "Healthy")) {
+    } else if (offline.isEmpty() && !KubeObjects.isTrue(fabric, "Healthy")) {
       // The condition calls a new node offline until the node answers the authority's
       // queries.
       step = count + "; waiting for the authority to confirm the tunnels";
@@ -130,7 +130,7 @@ record InstallProgress(
     var waiting = new ArrayList<String>();
     var offline = new ArrayList<String>();
     for (var node : facts.nodes()) {
-      if (!clean.contains(KubeObjects.name(node)) && !PreflightChecks.isAwaitingMigration(node)) {
+      if (!clean.contains(KubeObjects.name(node)) ) {
         (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeObjects.name(node));
       }
     }

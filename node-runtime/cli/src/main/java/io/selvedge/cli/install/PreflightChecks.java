@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Immutable;
 import java.util.ArrayList;
@@ -237,8 +236,16 @@ final class PreflightChecks {
     }
   }
 
-  static boolean isFabEdgeConnector(JsonNode pod) {
-    return KubeObjects.name(pod).startsWith("fabedge-connector");
+  /** Returns whether a pod runs one of FabEdge's IKE daemons, which declare no host ports. */
+  static boolean isFabEdgePod(JsonNode pod) {
+    return KubeObjects.name(pod).matches("fabedge-(agent|connector)-.*");
+  }
+
+  /** A pod on an offline edge remains terminating until the edge returns, and is ignored. */
+  private boolean isFabEdgeInstalled() {
+    return !facts.named("Deployment", "fabedge-operator").isMissingNode()
+        || facts.all("Pod").stream()
+            .anyMatch(pod -> isFabEdgePod(pod) && !KubeObjects.isTerminating(pod));
   }
 
   private void checkPorts() {
@@ -253,15 +260,10 @@ final class PreflightChecks {
     for (var pod : facts.all("Pod")) {
       var node = pod.at("/spec/nodeName").asText();
       if (KubeObjects.namespace(pod).equals("selvedge")
-          || isAwaitingMigration(facts.named("Node", node))) {
+          ) {
         continue;
       }
-      if (isFabEdgeConnector(pod) && node.equals(plan.connector())) {
-        fail(
-            "ports",
-            "FabEdge's connector uses the IKE ports on " + node,
-            "pass --connector with another cloud node");
-      }
+      
       for (var port : KubernetesClusterFacts.hostPorts(pod.path("spec"))) {
         if ((node.equals(plan.connector()) ? onConnector : everywhere).contains(port)
             || port.equals("TCP 7950")) {
@@ -277,12 +279,8 @@ final class PreflightChecks {
           "other pods use " + KubernetesClusterFacts.summarize(conflicts),
           "move these pods to other nodes or ports");
     }
-    if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator
-        && !new FabEdgeOperatorDeployment(operator).isPrepared()) {
-      fail(
-          "ports",
-          "FabEdge manages the edges and uses their IKE ports",
-          "selvedge migrate prepare --namespace " + KubeObjects.namespace(operator));
+    if (isFabEdgeInstalled()) {
+      fail("ports", "FabEdge is still installed, and uses the IKE ports", "remove it as described in docs/how-to/migrate-from-fabedge.md");
     }
     passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
     var addresses = values.list("cluster.connectorPublicAddresses");
@@ -299,10 +297,7 @@ final class PreflightChecks {
                         .formatted(String.join(", ", onConnector), String.join(", ", addresses))));
   }
 
-  /** Returns whether FabEdge still manages an edge, so that Selvedge starts no pod there. */
-  static boolean isAwaitingMigration(JsonNode node) {
-    return KubeObjects.labels(node).has(NodeManifestParser.MIGRATION);
-  }
+  
 
   /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
   List<DaemonSetPlacement> conflictingDaemonSets() {

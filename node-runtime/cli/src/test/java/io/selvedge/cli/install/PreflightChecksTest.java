@@ -108,12 +108,21 @@ class PreflightChecksTest {
             "may not patch nodes",
             "level baseline",
             "UDP 3478 on cloud1",
-            "selvedge migrate prepare",
+            "FabEdge is still installed",
             "overlaps 10.96.0.0/16",
             "contains the address of cloud2",
             "pod CIDR of edge1 is outside",
             "'x', which is not a CIDR")
         .doesNotContain("harmless");
+  }
+
+  @Test
+  void rejectsAnAgentOfFabEdgeUntilItIsDeleted() {
+    var running = InstallFixture.withoutCni().add("Pod", "fabedge-agent-x7k2p", "spec: { nodeName: edge1 }");
+    var deleted = InstallFixture.withoutCni().add("Pod", "fabedge-agent-x7k2p", "metadata: { deletionTimestamp: '2026-11-22T10:00:00Z' }");
+
+    assertThat(findings(running, "", PASSING, PreflightFinding.Outcome.FAILED)).contains("FabEdge is still installed", "migrate-from-fabedge.md");
+    assertThat(findings(deleted, "", PASSING, PreflightFinding.Outcome.FAILED)).isEmpty();
   }
 
   @Test

@@ -54,8 +54,7 @@ public final class NodeManifestParser {
    */
   public static final String CLOUD_AGENT = ROLE_PREFIX + "cloud-agent";
 
-  /** The label of an edge that FabEdge still manages. Such an edge gets no Selvedge pod. */
-  public static final String MIGRATION = "selvedge.io/migration";
+  
 
   private static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
   private static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";

@@ -127,8 +127,7 @@ public final class AgentAnnotationTranslator {
   }
 
   /**
-   * Returns a rejection for each argument annotation of a Node that has no effect. A Node that
-   * FabEdge still manages is not checked.
+   * Returns a rejection for each argument annotation of a Node that has no effect. 
    *
    * @param location the name that errors use for the Node
    * @param labels the keys of the Node's labels
@@ -142,7 +141,7 @@ public final class AgentAnnotationTranslator {
     new TreeMap<>(annotations)
         .forEach((key, value) -> {
           if (!key.startsWith(ANNOTATION_PREFIX)
-              || labels.contains(NodeManifestParser.MIGRATION)
+              
               || rejections.size() == NODE_WARNINGS_MAX) {
             return;
           }

@@ -18,13 +18,13 @@ public enum AgentPodKind {
   CLOUD_AGENT,
   /** The Node is a KubeEdge edge, which needs a bare pod to boot offline. */
   KUBEEDGE,
-  /** The Node gets a suitable pod in every configuration, or FabEdge still manages it. */
+  /** The Node gets a suitable pod in every configuration. */
   STANDARD;
 
   /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
   public static AgentPodKind of(Set<String> labels, String kubeletVersion) {
     if (labels.contains(NodeManifestParser.EDGE)) {
-      return kubeletVersion.contains("-kubeedge") && !labels.contains(NodeManifestParser.MIGRATION)
+      return kubeletVersion.contains("-kubeedge") 
           ? KUBEEDGE
           : STANDARD;
     }

@@ -73,7 +73,7 @@ public record OperatorInputs(
   /**
    * The properties of a Kubernetes Node that the operator needs.
    *
-   * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
+   * @param edge whether the node is an edge
    * @param kubeletReachable whether the kubelet is reporting to the API server
    * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
    *     that prefix

@@ -68,7 +68,6 @@ final class PodTemplates {
             .putArray("matchExpressions");
     if (component.equals(EDGE)) {
       roles.addObject().put("key", NodeManifestParser.EDGE).put("operator", "Exists");
-      roles.addObject().put("key", NodeManifestParser.MIGRATION).put("operator", "DoesNotExist");
     } else if (component.equals(CONNECTOR)) {
       roles
           .addObject()

@@ -48,7 +48,6 @@ public final class OperatorObjectCache implements ObjectListener {
   private record CachedNode(
       String uid,
       boolean kubeletReachable,
-      boolean migrationPending,
       boolean hasSubnets,
       String metricsAddress,
       AgentPodKind placement,
@@ -194,7 +193,7 @@ public final class OperatorObjectCache implements ObjectListener {
       var desired = intent.nodes().get(name);
       var grant = grants.get(name);
       if (desired != null) {
-        boolean edge = desired.roles().contains(Role.EDGE) && !seen.migrationPending();
+        boolean edge = desired.roles().contains(Role.EDGE) ;
         var allocatedCidrs =
             grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
                 ? cidrsInPools(grant, intent)
@@ -296,7 +295,6 @@ public final class OperatorObjectCache implements ObjectListener {
     return new CachedNode(
         node.getMetadata().getUid(),
         kubeletReachable,
-        labels.containsKey(NodeManifestParser.MIGRATION),
         annotations.containsKey(NodeManifestParser.SUBNETS),
         annotations.getOrDefault(NodeFacts.METRICS_ADDRESS, ""),
         AgentPodKind.of(labels.keySet(), String.valueOf(kubeletVersion)),

@@ -4,7 +4,7 @@
 /**
  * One-time cluster operations that CLI commands perform: {@link
  * io.selvedge.kube.setup.FirstConnectorSetup} initializes the fabric, and {@link
- * io.selvedge.kube.setup.FabEdgeMigration} migrates from FabEdge. A running node does not use this
+ * io.selvedge.kube.setup.NodeMetadataCleanup} cleans up the Nodes. A running node does not use this
  * package.
  */
 @NullMarked

@@ -239,8 +239,6 @@ record IntentWithErrors(
     return before instanceof OfNode one
         && now instanceof OfNode other
         && one.settings().equals(other.settings())
-        && one.readinessUnknown() == other.readinessUnknown()
-        && one.labels().containsKey(NodeManifestParser.MIGRATION)
-            == other.labels().containsKey(NodeManifestParser.MIGRATION);
+        && one.readinessUnknown() == other.readinessUnknown();
   }
 }

@@ -163,7 +163,7 @@ record StatusCalculator(
             offline.add(name);
           } else if (report == null
               && (isEdge || node.roles().contains(Role.CONNECTOR))
-              && !intent.labels(name).containsKey(NodeManifestParser.MIGRATION)) {
+              ) {
             missing.add(name);
           }
         });

@@ -152,7 +152,6 @@ class AcceptedConditionsTest {
     assertThat(condition.reason()).isEqualTo("PartlyAccepted");
     assertThat(condition.message()).contains("argument.fabedge.io/proxy-mode: is ignored");
     assertThat(ignoredArguments(Set.of(IntentAssembler.CONNECTOR_LABEL), annotations)).hasSize(2);
-    assertThat(ignoredArguments(Set.of(NodeManifestParser.MIGRATION), annotations)).isEmpty();
   }
 
   private static List<IntentSourceReadResult.Rejection> ignoredArguments(

@@ -117,7 +117,7 @@ public final class IpDriver implements Driver<IpResource> {
   }
 
   /** Returns the names of all sysctls that this driver may change for a forwarding device. */
-  public static List<String> settingsOf(String device) {
+  private static List<String> settingsOf(String device) {
     return Immutable.concat(
         ForwardingSysctls.settings(device).keySet(), LinkMisconfigDetector.settings(device));
   }

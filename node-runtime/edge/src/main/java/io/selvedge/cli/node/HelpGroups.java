@@ -27,8 +27,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
       List.of(
           new Group(
               "Setup",
-              "install upgrade rollback uninstall enroll invite join cluster node migrate"
-                  + " clean-nodes"),
+              "install upgrade rollback uninstall enroll invite join cluster node clean-nodes"),
           new Group("Configuration", "get describe validate diff apply delete"),
           new Group("Status", "status console topology convergence history rollout"),
           new Group(

@@ -49,25 +49,15 @@ final class NodeUninstallCommand extends CliCommand {
               + " directory is never deleted.")
   private boolean purge;
 
-  @Option(
-      names = "--to-fabedge",
-      description =
-          "Undo 'selvedge node adopt' and return the host to FabEdge. The bridge"
-              + " and its pods are kept.")
-  private boolean toFabEdge;
+  
 
   @Override
   public Integer call() throws IOException {
     var settings = node.settings();
-    var fabEdge = HostInstaller.fabEdge(settings);
+    
     var next = new ArrayList<String>();
     try (var _ = node.lockDataDir()) {
-      if (toFabEdge && !fabEdge.isAdopted() && !fabEdge.isCniActive()) {
-        throw new CommandException(
-            ExitCode.REFUSED,
-            "this host was not migrated from FabEdge with 'selvedge"
-                + " node adopt'; nothing was changed");
-      }
+      
       if (dryRun.isSet()) {
         return dryRun.report(
             out(),
@@ -78,12 +68,9 @@ final class NodeUninstallCommand extends CliCommand {
                     : "would keep %s and %s")
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
-      HostInstaller.remove(CniDirectoryDetector.detect(settings), toFabEdge);
+      HostInstaller.remove(CniDirectoryDetector.detect(settings));
       new SystemdUnits(Path.of("/")).remove();
-      next.add(
-          toFabEdge
-              ? "the pods keep running, and you can now start the FabEdge agent"
-              : "install another network plugin, then restart the pods" + " on this host");
+      next.add("install another network plugin, then restart the pods on this host");
       if (purge) {
         next.add(purge(settings));
       } else {

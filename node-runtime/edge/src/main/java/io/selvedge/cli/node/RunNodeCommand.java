@@ -34,11 +34,7 @@ import picocli.CommandLine.ParameterException;
 /** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
     name = "node",
-    subcommands = {
-      NodeInstallCommand.class,
-      NodeUninstallCommand.class,
-      AdoptFabEdgeNodeCommand.class
-    },
+    subcommands = {NodeInstallCommand.class, NodeUninstallCommand.class},
     description = "Run the node agent. Established tunnels stay up when the agent stops.",
     footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand extends CliCommand {
@@ -64,7 +60,7 @@ public final class RunNodeCommand extends CliCommand {
       throw new ParameterException(
           spec.commandLine(),
           "specify the node's configuration file with --config, or one of"
-              + " the subcommands install, uninstall, adopt");
+              + " the subcommands install and uninstall");
     }
     if (!print) {
       return run(config);

@@ -6,7 +6,6 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.cni.CniDriver;
-import io.selvedge.driver.fabedge.FabEdgeMigrator;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
@@ -73,23 +72,15 @@ public final class HostInstaller {
                     + " the node again"));
   }
 
-  /** Returns a handle for the state that FabEdge may have left on this host. */
-  public static FabEdgeMigrator fabEdge(NodeSettings settings) {
-    return new FabEdgeMigrator(
-        new CommandRunner(List.of()),
-        settings.cniConfDir(),
-        settings.cniIpamDir(),
-        settings.dataDir().resolve("fabedge"));
-  }
+  
 
   /**
    * Removes all of the node's network state from the host, the tunnels first and the firewall last.
    * The node agent must be stopped. The node's keys and records are not needed.
    *
-   * @param toFabEdge whether to keep the pod bridge and restore FabEdge's backed-up configuration
    * @throws IOException if something cannot be removed; the call can safely be repeated
    */
-  public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
+  public static void remove(NodeSettings settings) throws IOException {
     var host = new CommandRunner(List.of());
     var data = settings.dataDir();
     for (var daemon : CharonSettings.all(data, settings.charon())) {
@@ -103,11 +94,7 @@ public final class HostInstaller {
             settings.services().cniPluginSource(),
             () -> {}));
     for (var bridge : bridges(host)) {
-      if (toFabEdge) {
-        host.run("", "ip", "link", "set", "dev", bridge, "alias", "");
-      } else {
-        host.run("", "ip", "link", "del", "dev", bridge);
-      }
+      host.run("", "ip", "link", "del", "dev", bridge);
     }
     clear(new PathRouteDriver(host));
     var probe = new ProbePodNamespace(host, settings.probeNamespace());
@@ -121,9 +108,7 @@ public final class HostInstaller {
       }
     }
     delete(data.resolve(NftPolicyTable.BOOT_FILE));
-    if (toFabEdge && fabEdge(settings).isAdopted()) {
-      fabEdge(settings).restore();
-    }
+    
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
     delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));

@@ -42,14 +42,11 @@ public record SysctlBackup(Path dataDir) {
    * Saves the current values unless a backup exists, because later starts would only see the node
    * agent's own values. A failed write, for example on a full disk, does not prevent the node from
    * starting.
-   *
-   * @param bridge the pod bridge; if it already exists, it was created by FabEdge and may later be
-   *     returned to FabEdge
    */
-  public void save(String bridge) {
+  public void save() {
     try {
       if (Files.notExists(file())) {
-        write(bridge);
+        write();
       }
     } catch (IOException failed) {
       LoggerFactory.getLogger(SysctlBackup.class)
@@ -59,13 +56,12 @@ public record SysctlBackup(Path dataDir) {
     }
   }
 
-  private void write(String bridge) throws IOException {
+  private void write() throws IOException {
     var settings = new ArrayList<Path>();
     Stream.of(
             HostNetworkSettings.sysctls(),
             INDIRECT_SYSCTLS,
-            ConntrackUsage.SETTINGS.keySet(),
-            IpDriver.settingsOf(bridge))
+            ConntrackUsage.SETTINGS.keySet())
         .flatMap(Collection::stream)
         .forEach(name -> settings.add(PROC_SYS.resolve(name.replace('.', '/'))));
     if (Files.isDirectory(DEVICES_V6)) {

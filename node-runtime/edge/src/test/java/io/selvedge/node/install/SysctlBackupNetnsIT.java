@@ -24,7 +24,7 @@ class SysctlBackupNetnsIT {
       node.exec("sysctl -qw %sestablished=600 %1$sclose_wait=60".formatted(TIMEOUT));
       node.commands()
           .call(() -> {
-            backup.save("cni0");
+            backup.save();
             ConntrackUsage.tune();
             node.exec("sysctl -qw %sclose_wait=7200".formatted(TIMEOUT));
             assertThat(node.exec("sysctl -n %sestablished".formatted(TIMEOUT))).contains("86400");
