@@ -10,8 +10,9 @@ import java.util.TreeSet;
 
 /**
  * Computes a short digest of the authority's records that affect one node: the fabric settings, the
- * node's grant, its Communities and the grants of their members. Two views give the same digest if
- * they contain the same versions of these records.
+ * node's grant, its Communities and the grants of their members. For a cloud node, it also covers
+ * the revocations. Two views give the same digest if they contain the same versions of these
+ * records.
  */
 public final class NodeConfigDigest {
   private NodeConfigDigest() {}
@@ -37,25 +38,9 @@ public final class NodeConfigDigest {
         }
       }
     }
-    return Digests.shortHex(String.join("\n", records));
-  }
-
-  /**
-   * Returns the digest of all settings, grants and Communities that the node should receive. A node
-   * in the cloud receives all of them; for an edge the result equals {@link #of}.
-   */
-  public static String expectedOn(View view, Subject node) {
-    var grant = view.nodeGrant(node);
-    if (grant == null || grant.isEdge()) {
-      return of(view, node);
+    if (grant != null && !grant.isEdge()) {
+      view.revokedKeys().forEach(key -> records.add(key.toString()));
     }
-    var records = new TreeSet<String>();
-    var settings = view.settings();
-    if (settings != null) {
-      records.add(settings.record());
-    }
-    view.grants().values().forEach(each -> records.add(each.record()));
-    view.communities().values().forEach(each -> records.add(each.record()));
     return Digests.shortHex(String.join("\n", records));
   }
 

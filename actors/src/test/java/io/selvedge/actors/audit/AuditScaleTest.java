@@ -70,9 +70,6 @@ class AuditScaleTest {
       assertFast(database + " history of a tunnel", () -> entries(trail, busyTunnel(), 1_000));
       assertFast(database + " history of a node", () -> entries(trail, "n5", 1_000));
       assertFast(database + " status", () -> trail.statusAt(randomInstant()).tunnels().size());
-      assertFast(
-          database + " topology",
-          () -> FabricTopology.of(trail.statusAt(randomInstant())).links().size());
     }
   }
 

@@ -191,17 +191,14 @@ abstract class AuditTrailContract {
   }
 
   @Test
-  void topologyHasSitesAndLinks() throws Exception {
+  void pastStatusHasSitesAndTunnels() throws Exception {
     record(factory.sampleHour());
-    var topology = FabricTopology.of(trail().statusAt(minute(25)));
-    assertThat(topology.sites())
-        .extracting(FabricTopology.Site::name)
-        .containsExactly("edge3", "plant-a", "plant-b");
-    assertThat(topology.links())
-        .extracting(
-            FabricTopology.PlannedTunnelLink::low,
-            FabricTopology.PlannedTunnelLink::high,
-            FabricTopology.PlannedTunnelLink::state)
+    var status = trail().statusAt(minute(25));
+    assertThat(status.nodes())
+        .extracting(FabricStatus.Node::site)
+        .containsOnly("", "plant-a", "plant-b");
+    assertThat(status.tunnels())
+        .extracting(FabricStatus.Tunnel::low, FabricStatus.Tunnel::high, FabricStatus.Tunnel::state)
         .containsExactly(tuple("edge1", "edge2", TunnelHealth.LOST));
   }
 
@@ -368,7 +365,6 @@ abstract class AuditTrailContract {
     record(List.of(factory.reported(1, 7, TunnelStage.ESTABLISHED, 31)));
     assertThat(trail().statusAt(minute(29)).tunnels()).hasSize(1);
     assertThat(trail().statusAt(minute(40)).tunnels()).isEmpty();
-    assertThat(FabricTopology.of(trail().statusAt(minute(40))).links()).isEmpty();
   }
 
   /** Compares the result with {@link MemoryAuditTrail}, which replays the whole history. */

@@ -14,6 +14,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -100,6 +101,10 @@ public final class TrustedAuthorities {
 
   boolean isRevoked(IkeKey key) {
     return revokedIkeKeys.contains(key);
+  }
+
+  Set<RecordPublicKey> revokedKeys() {
+    return Collections.unmodifiableSet(revoked);
   }
 
   boolean isRevoked(RecordPublicKey key) {

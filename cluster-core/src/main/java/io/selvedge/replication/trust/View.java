@@ -424,6 +424,10 @@ public final class View {
     return trust.isAuthority(key);
   }
 
+  public Set<RecordPublicKey> revokedKeys() {
+    return trust.revokedKeys();
+  }
+
   public boolean isRevoked(RecordPublicKey key) {
     return trust.isRevoked(key);
   }

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -172,10 +171,16 @@ class AuditIT {
     var previous = desiredIntentId();
     removeEdge4FromLine1();
     assertThat(Await.until(TIMEOUT, () -> !desiredIntentId().equals(previous))).isTrue();
-    var converged = Map.of("nodes", 5, "outdated", Map.of());
-    assertThat(Await.until(LONG_TIMEOUT, () -> converged.equals(body("GET /v1/convergence"))))
-        .as("%s", body("GET /v1/convergence"))
+    assertThat(
+            Await.until(LONG_TIMEOUT, () -> nodesAreCurrent().equals(Collections.nCopies(5, true))))
+        .as("%s", body("GET /v1/checks"))
         .isTrue();
+  }
+
+  private List<?> nodesAreCurrent() {
+    return body("GET /v1/checks").get("nodes") instanceof List<?> nodes
+        ? nodes.stream().map(node -> ((Map<?, ?>) node).get("current")).toList()
+        : List.of();
   }
 
   @Test
@@ -269,17 +274,15 @@ class AuditIT {
 
   @Test
   @Order(9)
-  void convergenceOmitsRevokedNode() throws Exception {
+  void checksOmitRevokedNode() throws Exception {
     selvedge(
         "revoke",
         "--yes",
         "edge2",
         "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
 
-    assertThat(
-            Await.until(
-                LONG_TIMEOUT, () -> Objects.equals(body("GET /v1/convergence").get("nodes"), 4)))
-        .as("the revoked node is no longer counted: %s", body("GET /v1/convergence"))
+    assertThat(Await.until(LONG_TIMEOUT, () -> nodesAreCurrent().size() == 4))
+        .as("the revoked node is no longer counted: %s", body("GET /v1/checks"))
         .isTrue();
     assertThat(history("edge1"))
         .as("the revoked node keeps its name")

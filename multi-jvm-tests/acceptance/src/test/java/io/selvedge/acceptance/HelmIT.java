@@ -3,15 +3,12 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.HelmInstaller;
-import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.KubeletFaults;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
@@ -21,7 +18,6 @@ import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
-import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +25,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +40,14 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling, with
- * the real images on real kubelets, and then that of a release of {@code selvedge install}.  Requires root.
+ * the real images on real kubelets, and then that of a release of {@code selvedge install}.
+ * Requires root.
  */
 @Tag("kubernetes")
 @ResourceLock("large-lab")
 class HelmIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
-  
+
   private static final String UPGRADE =
       "helm upgrade selvedge deploy/chart -n selvedge --values values.yaml ";
 
@@ -78,7 +74,8 @@ class HelmIT {
         .withKubelets()
         .withBeforeInstall(this::recordHostsAndStartTime)
         .up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), TIMEOUT);
- awaitHealthy("cloud1", "edge1", "edge2", "edge3"); var start =
+    awaitHealthy("cloud1", "edge1", "edge2", "edge3");
+    var start =
         Files.getLastModifiedTime(lab().files().resolve("workstation/authority")).toInstant();
     progress.print(
         "FIGURE from helm install to the first healthy edge: %d s"
@@ -97,10 +94,12 @@ class HelmIT {
     checkRestoreAfterConnectorDiskLoss();
     checkReinstallNeedsNoManualSteps();
     commands.checkReleaseOfPlainHelmIsAdopted();
-    checkAgentWaitsUntilFabEdgeIsRemoved(); checkUninstallRestoresHosts();
+    checkAgentWaitsUntilFabEdgeIsRemoved();
+    checkUninstallRestoresHosts();
 
     commands.purge(); // 'selvedge install' requires this after a purge with kubectl.
-    sh("kubectl label node edge1 node-role.kubernetes.io/edge="); commands.checkInterruptedInstallIsCompleted();
+    sh("kubectl label node edge1 node-role.kubernetes.io/edge=");
+    commands.checkInterruptedInstallIsCompleted();
     commands.checkSecondRunChangesNothing();
     commands.checkConnectivityTest();
     commands.checkReinstallReusesTheAuthority();
@@ -225,7 +224,8 @@ class HelmIT {
         .toList();
   }
 
-  private void recordHostsAndStartTime(Lab lab) { List.of("cloud1", "edge1", "edge2", "edge3").forEach(node -> before.put(node, state(node)));
+  private void recordHostsAndStartTime(Lab lab) {
+    List.of("cloud1", "edge1", "edge2", "edge3").forEach(node -> before.put(node, state(node)));
     Thread.ofVirtual()
         .start(() -> {
           Await.until(
@@ -296,7 +296,8 @@ class HelmIT {
     assertThat(sh("kubectl selvedge get fabric")).contains("beijing", "10.244.0.0/16");
     assertThat(images())
         .containsPattern("edge1 .* localhost/selvedge-edge:.* localhost/selvedge-strongswan:");
-    assertThat(images().lines().map(line -> line.split(" ", 2)[0])).containsExactly("cloud1", "edge1", "edge2", "edge3");
+    assertThat(images().lines().map(line -> line.split(" ", 2)[0]))
+        .containsExactly("cloud1", "edge1", "edge2", "edge3");
     assertThat(
             sh(
                 "nsenter --all --target=%d /usr/bin/selvedge status"
@@ -348,7 +349,8 @@ class HelmIT {
           "--tag next --values kubeedge.yaml --set connector.resources.requests.cpu=260m");
       sh("kubectl selvedge rollout");
       assertThat(images().lines())
-          .hasSize(4).allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
+          .hasSize(4)
+          .allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
       var reports = Pinger.stop(List.of(toEdge, toCloud));
       progress.print(
           "FIGURE rolling update of four nodes in %d s: %s"
@@ -524,7 +526,9 @@ class HelmIT {
   }
 
   private void checkAgentWaitsUntilFabEdgeIsRemoved() {
-    var termination = "kubectl -n selvedge get pods --field-selector=spec.nodeName=edge3 -o jsonpath={..terminated.message}";
+    var termination =
+        "kubectl -n selvedge get pods --field-selector=spec.nodeName=edge3 -o"
+            + " jsonpath={..terminated.message}";
     runOnHost("edge3", "touch /etc/cni/net.d/fabedge.conflist");
     lab().process("edge3").kill();
     await().atMost(TIMEOUT).until(() -> sh(termination).contains("still has FabEdge's network"));
@@ -617,8 +621,6 @@ class HelmIT {
     return Pinger.start(
         from + "->" + to, lab().netns(from + "-a"), null, lab().podAddress(to + "-a"));
   }
-
-  
 
   private String sh(String line) {
     return ProcessRunner.runOrThrow(lab().shellCommand("set -o pipefail; " + line), "");

@@ -88,15 +88,15 @@ class OperationsIT {
     await()
         .atMost(TIMEOUT)
         .untilAsserted(() ->
-            assertThat(runOnNode("cloud1", "topology", "--dot").replace("\"", ""))
+            assertThat(runOnNode("cloud1", "get", "nodes,tunnels", "-o", "name"))
                 .contains(
-                    "  cloud1 [",
-                    "  edge1 [",
-                    "  edge2 [",
-                    "  edge3 [",
-                    "  edge4 [",
-                    "edge3 -- edge4")
-                .doesNotContain("edge1 -- edge3"));
+                    "node/cloud1",
+                    "node/edge1",
+                    "node/edge2",
+                    "node/edge3",
+                    "node/edge4",
+                    "tunnel/edge3:edge4")
+                .doesNotContain("edge1:edge3"));
 
     runIgnoringFailure("edge2-a", "ping -c20 -i0.01 -W1 " + fabric.lab().podAddress("edge3-a"));
     await()

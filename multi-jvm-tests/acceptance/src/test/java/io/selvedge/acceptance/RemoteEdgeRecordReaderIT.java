@@ -141,7 +141,7 @@ class RemoteEdgeRecordReaderIT {
     connectDirectly();
     await(
         "the cloud node lists the tunnel",
-        () -> lab.selvedge(HOST, "topology").matches("(?s).*edge1 +shanghai.edge1 +direct.*"));
+        () -> lab.selvedge(HOST, "status").matches("(?s).*edge1 +shanghai.edge1 +direct.*"));
     assertThat(lab.selvedge(HOST, "why-not", "--explain", EDGE, "shanghai.edge1"))
         .contains("direct tunnel to the edge shanghai.edge1");
     assertThat(lab.cluster(HOST).requireStatus(EDGE).tunnels())

@@ -29,10 +29,10 @@ class CommandConventionsTest {
   private static final Set<String> READ_ONLY =
       Set.of(
           ("backup,cds-train,cert verify,cert view,cluster list,"
-                  + "completion,console,convergence,describe,diff,dns-log,doctor,"
+                  + "completion,console,describe,diff,dns-log,doctor,"
                   + "get,help,history,man,node,"
                   + "ping,resolve,rollout,service,status,support-bundle,swanctl,"
-                  + "topology,validate,version,why-not")
+                  + "validate,version,why-not")
               .split(","));
 
   private static final Map<String, String> SHORT_OPTIONS =
@@ -91,7 +91,7 @@ class CommandConventionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--watch, 'get,status,topology,doctor,history,cluster list'",
+    "--watch, 'get,status,doctor,history,cluster list'",
     "--namespace, 'get,describe,history,why-not,ping,service,resolve'",
     "--all-namespaces, 'get,describe'",
     "--wait, status"

@@ -52,7 +52,7 @@ final class CliPage {
   /** The file that describes the JSON output of each command, unless it is NAME.schema.json. */
   private static final Map<String, String> SCHEMAS =
       Map.of(
-          "status|topology|history", "openapi.json",
+          "status|history", "openapi.json",
           "cert view", "certificates.schema.json",
           "cluster invite", "cluster-token.schema.json",
           "cluster (join|leave|release|remove)", "cluster-membership.schema.json",

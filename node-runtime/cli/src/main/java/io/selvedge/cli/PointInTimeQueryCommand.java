@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.actors.audit.FabricTopology;
+import io.selvedge.api.StatusReply;
 import io.selvedge.cli.node.LocalStatusCommand;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
@@ -19,10 +19,10 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -75,11 +75,6 @@ abstract class PointInTimeQueryCommand<R extends Record> extends CliCommand {
         .map(node -> new LocalStatusCommand(spec, node, output, watch, healthWait));
   }
 
-  /** Returns whether the text is in a graphics format, whose lines must not be wrapped. */
-  boolean isDrawing() {
-    return false;
-  }
-
   /** Returns the JSON output for the response. */
   Object document(R answer) {
     return answer;
@@ -93,7 +88,7 @@ abstract class PointInTimeQueryCommand<R extends Record> extends CliCommand {
   }
 
   /** Returns a table of the nodes that are not healthy according to the audit log. */
-  static TextTable unhealthyNodes(Stream<FabricTopology.Node> nodes) {
+  static TextTable unhealthyNodes(List<StatusReply.Node> nodes) {
     var table = new TextTable("UNHEALTHY NODE", "STATE", "SINCE", "UNTIL", "CAUSE");
     nodes.forEach(node -> {
       var health = node.health();
@@ -148,11 +143,7 @@ abstract class PointInTimeQueryCommand<R extends Record> extends CliCommand {
 
   ExitCode print(PrintWriter out) throws IOException {
     var answer = answer();
-    if (isDrawing() && !output.isStructured()) {
-      out.append(text(answer)).flush();
-    } else {
-      output.print(out, () -> text(answer), () -> document(answer));
-    }
+    output.print(out, () -> text(answer), () -> document(answer));
     return ExitCode.DONE;
   }
 }

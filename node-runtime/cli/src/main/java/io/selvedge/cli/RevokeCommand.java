@@ -240,8 +240,7 @@ final class RevokeCommand extends CliCommand {
               + " connector cannot reach the cloud and receive the revocation"
               + " only from neighboring nodes");
     }
-    nextSteps.add(
-        "to see which nodes have not received the revocation yet, run: selvedge convergence");
+    nextSteps.add("to see which nodes have not received the revocation yet, run: selvedge doctor");
     nextSteps.add(
         ("to let this host or another join as %s with new keys, run:" + " selvedge invite %s")
             .formatted(node.name(), node.name()));

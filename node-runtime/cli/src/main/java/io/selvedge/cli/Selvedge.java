@@ -10,7 +10,6 @@ import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.kube.PodBackupCommand;
-import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.LazySubcommands;
@@ -37,7 +36,6 @@ public final class Selvedge {
           "completion",
           "connectivity",
           "console",
-          "convergence",
           "delete",
           "describe",
           "diff",
@@ -55,7 +53,6 @@ public final class Selvedge {
           "resolve",
           "dns-log",
           "status",
-          "topology",
           "cds-train",
           "uninstall",
           "upgrade",
@@ -180,7 +177,6 @@ public final class Selvedge {
       case "completion" -> new CompletionCommand();
       case "connectivity" -> new ConnectivityCommand();
       case "console" -> new ConsoleCommand();
-      case "convergence" -> new ConvergenceCommand(new AuthorityClient());
       case "delete" -> new AbstractRolloutCommand.Delete();
       case "describe" -> new DescribeCommand();
       case "diff" -> new DiffCommand();
@@ -198,7 +194,6 @@ public final class Selvedge {
       case "dns-log" -> new DnsLogCommand();
       case "service" -> new ServiceCommand(new AuthorityClient());
       case "status" -> new StatusCommand();
-      case "topology" -> new TopologyCommand();
       case "cds-train" -> new CdsTrainCommand();
       case "validate" -> new ValidateCommand();
       case "why-not" -> new WhyNotCommand(new AuthorityClient());

@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.StatusReply;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
@@ -206,11 +205,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
     // Format these tables while the health checks are still running.
     var others =
         List.of(
-            unhealthyNodes(
-                    status.nodes().stream()
-                        .map(each ->
-                            new FabricTopology.Node(each.name(), each.roles(), each.health())))
-                .toSummary("unhealthy nodes", "STATE"),
+            unhealthyNodes(status.nodes()).toSummary("unhealthy nodes", "STATE"),
             tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
             communities.toSummary("Communities", ""),
             services.toSummary("services", ""));

@@ -29,7 +29,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,34 +116,26 @@ class AuthorityCommandsTest {
   }
 
   @Test
-  void statusAndTopologyShowStateAtRequestedTime() {
+  void statusShowsStateAtRequestedTime() {
     assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString())).isZero();
     assertThat(out.toString())
         .contains("as of ", "edge1", "plant-a", "planned")
         .doesNotContain("established");
     out.getBuffer().setLength(0);
-    assertThat(run("topology")).isZero();
-    assertThat(out.toString()).contains("established").containsPattern("plant-a +edge1");
+    assertThat(run("status")).isZero();
+    assertThat(out.toString()).containsPattern("edge1 +edge2 +established");
   }
 
   @Test
-  void statusAndTopologyShowPastOutageInEveryFormat() {
+  void statusShowsPastOutage() {
     history.blockTraffic("<FORWARD> \"drops\"");
     var at = SampleAuditHistory.START.plusSeconds(270).toString();
     var since = Terminal.time(SampleAuditHistory.START.plusSeconds(240));
     var until = Terminal.time(SampleAuditHistory.START.plusSeconds(300));
-    for (var command : List.of("status", "topology")) {
-      out.getBuffer().setLength(0);
-      assertThat(run(command, "--at", at)).isZero();
-      assertThat(out.toString())
-          .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
-          .containsPattern("edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
-    }
-
-    assertThat(run("topology", "--at", at, "--dot")).isZero();
+    assertThat(run("status", "--at", at)).isZero();
     assertThat(out.toString())
-        .contains("\"edge1\" [color=\"#c62828\", xlabel=\"down\"", "until " + until + ": <FORWARD>")
-        .contains("\"edge1\" -- \"edge2\" [color=\"#c62828\"", "\\\"drops\\\"");
+        .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
+        .containsPattern("edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
   }
 
   @Test
@@ -205,17 +196,11 @@ class AuthorityCommandsTest {
             () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
             SampleAuditHistory::diagnosticsReply);
     open(api);
-    var wait = Duration.ofMillis(10);
-    var commands = Map.of("status", new StatusCommand(wait), "topology", new TopologyCommand(wait));
     var subcommands =
-        new LazySubcommands(
-            List.copyOf(commands.keySet()), name -> Objects.requireNonNull(commands.get(name)));
+        new LazySubcommands(List.of("status"), _ -> new StatusCommand(Duration.ofMillis(10)));
     commandLine = args -> NodeMain.commandLine(subcommands, args);
-    for (var command : commands.keySet()) {
-      err.getBuffer().setLength(0);
-      assertThat(run(command)).isEqualTo(ExitCode.UNREACHABLE.code());
-      assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
-    }
+    assertThat(run("status")).isEqualTo(ExitCode.UNREACHABLE.code());
+    assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
   }
 
   @Test
@@ -299,18 +284,6 @@ class AuthorityCommandsTest {
             ! edge3 did not respond
             1 of 3 nodes are healthy
             """);
-  }
-
-  @Test
-  void convergenceListsOutdatedNodes() {
-    assertThat(run("convergence")).isEqualTo(ExitCode.FAILED.code());
-    assertThat(out.toString())
-        .isEqualTo(
-"""
-OUTDATED NODE  REASON
-edge2          edge2 did not respond
-1 of 2 nodes have applied the latest records
-""");
   }
 
   @Test

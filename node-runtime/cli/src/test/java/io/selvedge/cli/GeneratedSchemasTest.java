@@ -21,12 +21,10 @@ import com.github.victools.jsonschema.generator.TypeScope;
 import com.github.victools.jsonschema.generator.impl.module.EnumModule;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.api.StatusReply;
-import io.selvedge.api.TopologyReply;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.node.diagnostics.ConvergenceReply;
 import io.selvedge.node.diagnostics.DnsResolveReply;
 import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -65,7 +63,6 @@ class GeneratedSchemasTest {
   @CsvSource({
     "edge, certificates, cli.node.CertCommand$Output",
     "edge, checks, node.diagnostics.FabricHealth",
-    "edge, convergence, node.diagnostics.ConvergenceReply",
     "edge, explain, node.diagnostics.ExplainReply",
     "edge, ping, node.diagnostics.PingReply",
     "edge, queries, node.diagnostics.DnsLogReply$Entry",
@@ -104,15 +101,13 @@ class GeneratedSchemasTest {
             .buildMultipleSchemaDefinitions();
     List.of(
             ApiResponse.Failure.class,
-            ConvergenceReply.class,
             ExplainReply.class,
             FabricHealth.class,
             HistoryReply.class,
             PingReply.class,
             DnsResolveReply.class,
             ServiceEndpointsReply.class,
-            StatusReply.class,
-            TopologyReply.class)
+            StatusReply.class)
         .forEach(builder::createSchemaReference);
     var schemas = builder.collectDefinitions("components/schemas");
 

@@ -8,7 +8,6 @@ import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailableException;
-import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.HistoryQueryByNodeName;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
@@ -17,7 +16,6 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.RemoteClusterReport;
 import io.selvedge.node.diagnostics.RemoteClustersReply;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
@@ -102,24 +100,8 @@ public final class AuditApi {
       var request = RequestUri.parse(target);
       return switch (request.path()) {
         case "/v1/history" -> history(request);
-        case "/v1/status" ->
-            statusAt(
-                request,
-                status ->
-                    StatusReply.of(
-                        status,
-                        request.text("at") == null
-                            ? liveStatus.get()
-                            : InMemoryAuthorityStatus.UNKNOWN,
-                        clusters(request)));
-        case "/v1/topology" ->
-            statusAt(request, status -> TopologyReply.of(status, clusters(request)));
-        case "/v1/checks",
-            "/v1/convergence",
-            "/v1/explain",
-            "/v1/service",
-            "/v1/resolve",
-            "/v1/ping" ->
+        case "/v1/status" -> status(request);
+        case "/v1/checks", "/v1/explain", "/v1/service", "/v1/resolve", "/v1/ping" ->
             diagnostics.apply(Objects.requireNonNull(DiagnosticsRequest.parse(request)));
         case "/v1/openapi.json" -> {
           request.allowOnly();
@@ -138,22 +120,21 @@ public final class AuditApi {
     }
   }
 
-  /** Returns the current state of the remote clusters, or none for a request about the past. */
-  private List<RemoteClusterReport> clusters(RequestUri request) {
-    return request.text("at") == null ? RemoteClustersReply.query(diagnostics) : List.of();
-  }
-
-  private ApiResponse statusAt(RequestUri request, Function<FabricStatus, Record> view) {
+  private ApiResponse status(RequestUri request) {
     request.allowOnly("at");
     var at = request.instant("at");
     var now = clock.instant();
     if (at == null) {
-      return ApiResponse.ok(view.apply(trail.status(now)));
+      return ApiResponse.ok(
+          StatusReply.of(
+              trail.status(now), liveStatus.get(), RemoteClustersReply.query(diagnostics)));
     }
     var status = trail.statusAt(at);
     var outside =
         at.isAfter(now.plus(MAX_CLOCK_SKEW)) || status.hasNothing() ? outside(at, now) : null;
-    return outside == null ? ApiResponse.ok(view.apply(status)) : ApiResponse.problem(404, outside);
+    return outside == null
+        ? ApiResponse.ok(StatusReply.of(status, InMemoryAuthorityStatus.UNKNOWN, List.of()))
+        : ApiResponse.problem(404, outside);
   }
 
   /**

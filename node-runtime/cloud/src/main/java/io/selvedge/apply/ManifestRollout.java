@@ -182,8 +182,7 @@ public final class ManifestRollout {
           throw new CommandException(
               ExitCode.FAILED,
               ("the authority accepted the change, but after %d s only"
-                      + " %s; pending: %s; for details, run: selvedge"
-                      + " convergence")
+                      + " %s; pending: %s; for details, run: selvedge doctor")
                   .formatted(timeout.toSeconds(), done, listed(lagging, true)));
         }
         progress(done + "; waiting for " + listed(lagging, false));

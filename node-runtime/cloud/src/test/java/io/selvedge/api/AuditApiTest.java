@@ -54,15 +54,13 @@ class AuditApiTest {
     assertThat(paths)
         .containsExactly(
             "/v1/checks",
-            "/v1/convergence",
             "/v1/explain",
             "/v1/history",
             "/v1/openapi.json",
             "/v1/ping",
             "/v1/resolve",
             "/v1/service",
-            "/v1/status",
-            "/v1/topology");
+            "/v1/status");
     for (var path : paths) {
       var answer = api.get(path + "?" + query(path, true));
       assertThat(answer.status()).as(path).isEqualTo(200);
@@ -130,16 +128,15 @@ class AuditApiTest {
   @ParameterizedTest
   @ValueSource(strings = {"2026-11-22T09:59:59Z", "2026-11-22T10:12:00Z", "1986-10-14T09:00:00Z"})
   void reportsHistoryRangeWhenTimeIsOutsideIt(String moment) {
-    for (var path : List.of("/v1/status", "/v1/topology")) {
-      var answer = api.get(path + "?at=" + moment);
-      assertThat(answer.status()).isEqualTo(404);
-      assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue())
-          .isEqualTo(
-              moment
-                  + " is outside the recorded history, which spans 2026-11-22T10:00:00Z"
-                  + " to 2026-11-22T10:10:00Z (now)");
-      assertValid(path, answer);
-    }
+    var path = "/v1/status";
+    var answer = api.get(path + "?at=" + moment);
+    assertThat(answer.status()).isEqualTo(404);
+    assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue())
+        .isEqualTo(
+            moment
+                + " is outside the recorded history, which spans 2026-11-22T10:00:00Z"
+                + " to 2026-11-22T10:10:00Z (now)");
+    assertValid(path, answer);
   }
 
   @Test
@@ -189,10 +186,9 @@ class AuditApiTest {
 
   @Test
   void socketRequestReturnsSameResponseAsHttp() {
-    var answer = SampleAuditHistory.json(Json.parse(api.line("GET /v1/topology")));
+    var answer = SampleAuditHistory.json(Json.parse(api.line("GET /v1/status")));
     assertThat(answer.get("status").intValue()).isEqualTo(200);
-    assertThat(answer.get("body"))
-        .isEqualTo(SampleAuditHistory.json(api.get("/v1/topology").body()));
+    assertThat(answer.get("body")).isEqualTo(SampleAuditHistory.json(api.get("/v1/status").body()));
     assertThat(api.line("status")).startsWith("{\"status\":400");
   }
 

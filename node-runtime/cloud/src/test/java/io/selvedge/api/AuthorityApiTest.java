@@ -207,7 +207,7 @@ class AuthorityApiTest {
             .toCompletableFuture()
             .join();
     return URI.create(
-        "https://%s:%d/v1/topology".formatted(SERVER, binding.localAddress().getPort()));
+        "https://%s:%d/v1/status".formatted(SERVER, binding.localAddress().getPort()));
   }
 
   private static boolean isCloudNode(X509Certificate holder) {

@@ -62,14 +62,14 @@ class RequestUriProperties {
             "/v1/history?name=edge1&since=",
             "/v1/history?name=edge1&until=",
             "/v1/status?at=",
-            "/v1/topology?at=");
+            "/v1/status?at=");
     var time = Arbitraries.of("1969-12-31T23:59:59Z", "%2B10000-01-01T00:00:00Z");
     return Combinators.combine(request, time).as(String::concat);
   }
 
   @Provide
   Arbitrary<String> targets() {
-    var path = Arbitraries.of("/v1/history", "/v1/status", "/v1/topology", "/v1/openapi.json", "");
+    var path = Arbitraries.of("/v1/history", "/v1/status", "/v1/openapi.json", "");
     var query = parameter().list().ofMaxSize(4).map(all -> "?" + String.join("&", all));
     return Arbitraries.frequencyOf(
         Tuple.of(9, Combinators.combine(path, query).as(String::concat)),

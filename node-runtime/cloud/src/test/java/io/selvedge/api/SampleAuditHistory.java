@@ -19,7 +19,6 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.node.diagnostics.ConvergenceReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DnsResolveReply;
 import io.selvedge.node.diagnostics.ExplainReply;
@@ -82,7 +81,6 @@ public final class SampleAuditHistory {
           case DiagnosticsRequest.Clusters _ -> RemoteClustersReply.class;
           case DiagnosticsRequest.Service _ -> ServiceEndpointsReply.class;
           case DiagnosticsRequest.Resolve _ -> DnsResolveReply.class;
-          case DiagnosticsRequest.Convergence _ -> ConvergenceReply.class;
           default -> PingReply.class;
         };
     return ApiResponse.ok(Json.fromTree(Json.parse(responseText(request)).get("body"), type));
@@ -119,10 +117,7 @@ public final class SampleAuditHistory {
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
  "endpoints":[{"pod":"till-0","cluster":"","node":"edge2","address":"10.244.2.7","verdict":"included","since":null,"why":"ready; in the same site"}]}}
 """;
-      case DiagnosticsRequest.Convergence _ ->
-"""
-{"status":200,"body":{"nodes":2,"outdated":{"edge2":"edge2 did not respond"}}}
-""";
+
       default ->
           """
           {"status":200,"body":{"from":"edge1","to":"edge2","address":"10.244.2.254",

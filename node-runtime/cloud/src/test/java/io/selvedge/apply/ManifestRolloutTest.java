@@ -188,7 +188,7 @@ class ManifestRolloutTest {
         .isInstanceOfSatisfying(
             CommandException.class, lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
         .hasMessageContaining(
-            "pending: edge1 (edge1 did not respond); for details, run: selvedge convergence");
+            "pending: edge1 (edge1 did not respond); for details, run: selvedge doctor");
     assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
         .contains("[beijing.edge1, beijing.edge2]");
 

@@ -91,7 +91,7 @@ final class HelmValueDetector {
         && (!choices.isDeployed() || choices.framework() != null)) {
       values.addDefaults(presets.apply(framework), "the preset for " + framework);
     }
-    
+
     detectName();
     detectCni(framework);
     detectCidrs(framework);
@@ -391,10 +391,9 @@ final class HelmValueDetector {
     var path = "cluster.connectorNode";
     values.detect(
         path, facts.fabric().at("/spec/connectors/0/node").asText(), "the existing Fabric");
-    
+
     var candidates =
         cloudNodes().stream()
-            
             .filter(node -> !KubeObjects.name(node).equals(values.text("cluster.authorityNode")))
             .toList();
     detectOnly(

@@ -43,7 +43,7 @@ record InstallProgress(
       if (!hasRole(node)) {
         continue;
       }
-      if (PreflightChecks.isOffline(node) ) {
+      if (PreflightChecks.isOffline(node)) {
         offline.add(name);
       } else if (ready.contains(name)) {
         healthy++;
@@ -130,7 +130,7 @@ record InstallProgress(
     var waiting = new ArrayList<String>();
     var offline = new ArrayList<String>();
     for (var node : facts.nodes()) {
-      if (!clean.contains(KubeObjects.name(node)) ) {
+      if (!clean.contains(KubeObjects.name(node))) {
         (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeObjects.name(node));
       }
     }

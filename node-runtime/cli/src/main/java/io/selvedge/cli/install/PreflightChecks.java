@@ -259,11 +259,10 @@ final class PreflightChecks {
     var conflicts = new TreeSet<String>();
     for (var pod : facts.all("Pod")) {
       var node = pod.at("/spec/nodeName").asText();
-      if (KubeObjects.namespace(pod).equals("selvedge")
-          ) {
+      if (KubeObjects.namespace(pod).equals("selvedge")) {
         continue;
       }
-      
+
       for (var port : KubernetesClusterFacts.hostPorts(pod.path("spec"))) {
         if ((node.equals(plan.connector()) ? onConnector : everywhere).contains(port)
             || port.equals("TCP 7950")) {
@@ -280,7 +279,10 @@ final class PreflightChecks {
           "move these pods to other nodes or ports");
     }
     if (isFabEdgeInstalled()) {
-      fail("ports", "FabEdge is still installed, and uses the IKE ports", "remove it as described in docs/how-to/migrate-from-fabedge.md");
+      fail(
+          "ports",
+          "FabEdge is still installed, and uses the IKE ports",
+          "remove it as described in docs/how-to/migrate-from-fabedge.md");
     }
     passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
     var addresses = values.list("cluster.connectorPublicAddresses");
@@ -296,8 +298,6 @@ final class PreflightChecks {
                     : "%s from the edges to %s"
                         .formatted(String.join(", ", onConnector), String.join(", ", addresses))));
   }
-
-  
 
   /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
   List<DaemonSetPlacement> conflictingDaemonSets() {

@@ -25,8 +25,7 @@ import java.util.stream.Stream;
 public final class KubernetesSupportCollector {
   /** The commands whose output describes the fabric as the authority sees it. */
   public static final List<String> AUTHORITY_COMMANDS =
-      List.of(
-          "status", "status -o json", "doctor", "get enrollments", "convergence", "cluster list");
+      List.of("status", "status -o json", "doctor", "get enrollments", "cluster list");
 
   private static final String LOG_QUERY = "/log?tailLines=5000&limitBytes=4194304&container=node";
 

@@ -118,11 +118,19 @@ class PreflightChecksTest {
 
   @Test
   void rejectsAnAgentOfFabEdgeUntilItIsDeleted() {
-    var running = InstallFixture.withoutCni().add("Pod", "fabedge-agent-x7k2p", "spec: { nodeName: edge1 }");
-    var deleted = InstallFixture.withoutCni().add("Pod", "fabedge-agent-x7k2p", "metadata: { deletionTimestamp: '2026-11-22T10:00:00Z' }");
+    var running =
+        InstallFixture.typical().add("Pod", "fabedge-agent-x7k2p", "spec: { nodeName: edge1 }");
+    var deleted =
+        InstallFixture.typical()
+            .add(
+                "Pod",
+                "fabedge-agent-x7k2p",
+                "metadata: { deletionTimestamp: '2026-11-22T10:00:00Z' }");
 
-    assertThat(findings(running, "", PASSING, PreflightFinding.Outcome.FAILED)).contains("FabEdge is still installed", "migrate-from-fabedge.md");
-    assertThat(findings(deleted, "", PASSING, PreflightFinding.Outcome.FAILED)).isEmpty();
+    assertThat(findings(running, "", PASSING, PreflightFinding.Outcome.FAILED))
+        .contains("FabEdge is still installed", "migrate-from-fabedge.md");
+    assertThat(findings(deleted, "", PASSING, PreflightFinding.Outcome.FAILED))
+        .doesNotContain("FabEdge");
   }
 
   @Test

@@ -54,8 +54,6 @@ public final class NodeManifestParser {
    */
   public static final String CLOUD_AGENT = ROLE_PREFIX + "cloud-agent";
 
-  
-
   private static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
   private static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
   private static final String IPIP = "projectcalico.org/IPv4IPIPTunnelAddr";

@@ -127,7 +127,7 @@ public final class AgentAnnotationTranslator {
   }
 
   /**
-   * Returns a rejection for each argument annotation of a Node that has no effect. 
+   * Returns a rejection for each argument annotation of a Node that has no effect.
    *
    * @param location the name that errors use for the Node
    * @param labels the keys of the Node's labels
@@ -140,9 +140,8 @@ public final class AgentAnnotationTranslator {
             || labels.contains(NodeManifestParser.AUTHORITY);
     new TreeMap<>(annotations)
         .forEach((key, value) -> {
-          if (!key.startsWith(ANNOTATION_PREFIX)
-              
-              || rejections.size() == NODE_WARNINGS_MAX) {
+          if (!key.startsWith(ANNOTATION_PREFIX) || rejections.size() == NODE_WARNINGS_MAX) {
+
             return;
           }
           var reason =

@@ -24,9 +24,7 @@ public enum AgentPodKind {
   /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
   public static AgentPodKind of(Set<String> labels, String kubeletVersion) {
     if (labels.contains(NodeManifestParser.EDGE)) {
-      return kubeletVersion.contains("-kubeedge") 
-          ? KUBEEDGE
-          : STANDARD;
+      return kubeletVersion.contains("-kubeedge") ? KUBEEDGE : STANDARD;
     }
     if (labels.contains(IntentAssembler.CONNECTOR_LABEL)
         || labels.contains(NodeManifestParser.AUTHORITY)) {

@@ -193,7 +193,7 @@ public final class OperatorObjectCache implements ObjectListener {
       var desired = intent.nodes().get(name);
       var grant = grants.get(name);
       if (desired != null) {
-        boolean edge = desired.roles().contains(Role.EDGE) ;
+        boolean edge = desired.roles().contains(Role.EDGE);
         var allocatedCidrs =
             grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
                 ? cidrsInPools(grant, intent)

@@ -13,7 +13,6 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;

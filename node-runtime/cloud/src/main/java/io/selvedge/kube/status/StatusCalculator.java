@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -161,9 +160,7 @@ record StatusCalculator(
           boolean isEdge = node.roles().contains(Role.EDGE);
           if (isEdge && isSwitchedOff(name) && (report == null || !report.responded())) {
             offline.add(name);
-          } else if (report == null
-              && (isEdge || node.roles().contains(Role.CONNECTOR))
-              ) {
+          } else if (report == null && (isEdge || node.roles().contains(Role.CONNECTOR))) {
             missing.add(name);
           }
         });

@@ -8,7 +8,6 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.status.StatusCondition.Status;

@@ -29,7 +29,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
               "Setup",
               "install upgrade rollback uninstall enroll invite join cluster node clean-nodes"),
           new Group("Configuration", "get describe validate diff apply delete"),
-          new Group("Status", "status console topology convergence history rollout"),
+          new Group("Status", "status console history rollout"),
           new Group(
               "Troubleshooting",
               "doctor connectivity why-not ping service resolve dns-log swanctl"

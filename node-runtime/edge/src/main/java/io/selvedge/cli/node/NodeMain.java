@@ -31,7 +31,6 @@ public final class NodeMain extends CommandGroup {
           "swanctl",
           "support-bundle",
           "status",
-          "convergence",
           "doctor",
           "ping",
           "service",
@@ -109,7 +108,6 @@ public final class NodeMain extends CommandGroup {
       case "swanctl" -> new SwanctlCommand();
       case "support-bundle" -> new SupportBundleCommand();
       case "status" -> new LocalStatusCommand();
-      case "convergence" -> new ConvergenceCommand(new NodeSocketClient());
       case "doctor" -> new DoctorCommand(new NodeSocketClient());
       case "ping" -> new PingCommand(new NodeSocketClient());
       case "resolve" -> new ResolveCommand(new NodeSocketClient());

@@ -49,15 +49,13 @@ final class NodeUninstallCommand extends CliCommand {
               + " directory is never deleted.")
   private boolean purge;
 
-  
-
   @Override
   public Integer call() throws IOException {
     var settings = node.settings();
-    
+
     var next = new ArrayList<String>();
     try (var _ = node.lockDataDir()) {
-      
+
       if (dryRun.isSet()) {
         return dryRun.report(
             out(),

@@ -61,9 +61,6 @@ public sealed interface DiagnosticsRequest {
   /** Lists the ServiceImports that this node computes, without querying other nodes. */
   record ServiceImports() implements DiagnosticsRequest {}
 
-  /** Lists the nodes that have not applied the latest records. */
-  record Convergence() implements DiagnosticsRequest {}
-
   /**
    * Shows the endpoints that a node selects for a Service.
    *

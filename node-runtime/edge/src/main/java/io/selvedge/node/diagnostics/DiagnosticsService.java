@@ -13,7 +13,6 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Queries;
@@ -36,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -165,7 +163,6 @@ public final class DiagnosticsService {
             case Checks each -> checks(state, each);
             case Clusters() ->
                 new RemoteClustersReply(RemoteClusterReport.ofFabric(statusRegistry));
-            case Convergence() -> convergence(state);
             case DiagnosticsRequest.Statistics() -> statistics.all(state.view());
             case DiagnosticsRequest.RefreshStatistics(var node) -> statistics.refresh(node);
             case DiagnosticsRequest.Pods() -> pods.list();
@@ -316,27 +313,6 @@ public final class DiagnosticsService {
           403, "an edge can check only itself: run the command on a cloud node");
     }
     return List.of(grant(state, node));
-  }
-
-  /** Lists the nodes that have not applied all records that they should receive. */
-  private ConvergenceReply convergence(ViewAndPlan state) {
-    var results =
-        remoteNodes.queryAll(
-            state,
-            visibleNodes(state),
-            new QueryDeadline(null),
-            node -> check(state, node, NodeConfigDigest.expectedOn(state.view(), node)));
-    var outdated = new TreeMap<String, String>();
-    for (var result : results) {
-      if (!result.current()) {
-        outdated.put(
-            result.node(),
-            result.responded()
-                ? "the node has not received or applied the latest records"
-                : result.queryFailure());
-      }
-    }
-    return new ConvergenceReply(results.size(), outdated);
   }
 
   /** Returns all nodes on a cloud node, and otherwise only the local node. */

@@ -195,8 +195,7 @@ public record NodeCheckResult(
     boolean current =
         host.fullyApplied()
             && state.plan().equals(host.plan())
-            && (NodeConfigDigest.of(state.view(), self).equals(revision)
-                || NodeConfigDigest.expectedOn(state.view(), self).equals(revision));
+            && NodeConfigDigest.of(state.view(), self).equals(revision);
     var own = LocalNodeHealth.of(statusRegistry);
     return new NodeCheckResult(
         name,

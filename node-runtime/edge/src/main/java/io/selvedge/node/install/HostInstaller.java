@@ -72,8 +72,6 @@ public final class HostInstaller {
                     + " the node again"));
   }
 
-  
-
   /**
    * Removes all of the node's network state from the host, the tunnels first and the firewall last.
    * The node agent must be stopped. The node's keys and records are not needed.
@@ -108,7 +106,7 @@ public final class HostInstaller {
       }
     }
     delete(data.resolve(NftPolicyTable.BOOT_FILE));
-    
+
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
     delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));

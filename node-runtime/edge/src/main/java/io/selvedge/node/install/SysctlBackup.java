@@ -4,7 +4,6 @@ package io.selvedge.node.install;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ip.ConntrackUsage;
-import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,10 +57,7 @@ public record SysctlBackup(Path dataDir) {
 
   private void write() throws IOException {
     var settings = new ArrayList<Path>();
-    Stream.of(
-            HostNetworkSettings.sysctls(),
-            INDIRECT_SYSCTLS,
-            ConntrackUsage.SETTINGS.keySet())
+    Stream.of(HostNetworkSettings.sysctls(), INDIRECT_SYSCTLS, ConntrackUsage.SETTINGS.keySet())
         .flatMap(Collection::stream)
         .forEach(name -> settings.add(PROC_SYS.resolve(name.replace('.', '/'))));
     if (Files.isDirectory(DEVICES_V6)) {

@@ -353,11 +353,10 @@ class DiagnosticsServiceTest {
     decide(2);
     running.remove(fabric.address(3));
 
-    var body = parse(cloud.answer("/v1/convergence")).get("body");
-    assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
-    assertThat(body.get("nodes").intValue()).isEqualTo(4);
-    assertThat(body.get("outdated").fieldNames()).toIterable().containsExactly("node2", "node3");
-    assertThat(parse(edge1.answer("/v1/convergence")).at("/body/nodes").intValue()).isOne();
+    var nodes = parse(cloud.answer("/v1/checks")).at("/body/nodes");
+    assertThat(nodes)
+        .map(node -> node.get("current").booleanValue())
+        .containsExactly(true, true, false, false);
   }
 
   /**

@@ -58,8 +58,6 @@ class RequestParsingTest {
             new DiagnosticsRequest.Explain("a", "b", null),
             "/v1/checks?within=60",
             new DiagnosticsRequest.Checks(60),
-            "/v1/convergence",
-            new DiagnosticsRequest.Convergence(),
             "/v1/service?name=till",
             new DiagnosticsRequest.Service("till", null),
             "/v1/resolve?from=a&name=till&type=A",
