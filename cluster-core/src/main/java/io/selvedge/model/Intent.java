@@ -164,7 +164,7 @@ public record Intent(
    * The desired state from a {@code Node} manifest.
    *
    * @param uid empty if the manifest has no UID; the authority then generates and stores one
-   * @param site empty if the manifest has no site; the node then forms its own site
+   * @param site the site label, or the name of the node if the label is missing or empty
    * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
    *     podCidrs}; Selvedge does not allocate these
    * @param publicPort see {@link Payload.NodeGrant#publicPort}
@@ -186,7 +186,8 @@ public record Intent(
     public static final String REGION = "topology.kubernetes.io/region";
 
     public NodeIntent {
-      roles = Immutable.sortedSet(roles);
+ site = site.isEmpty() ? name : site;
+ roles = Immutable.sortedSet(roles);
       podCidrs = Immutable.sortedSet(podCidrs);
       publicAddresses = List.copyOf(publicAddresses);
       blocks = Immutable.sortedSet(blocks);

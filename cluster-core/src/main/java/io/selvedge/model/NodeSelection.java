@@ -41,8 +41,9 @@ public record NodeSelection(LabelSelector selector, String splitBy) {
     if (!selector.matches(labels) || labels.containsKey(DELETED)) {
       return null;
     }
-    var value = labels.get(splitBy);
-    return splitBy.isEmpty() ? declared : value == null ? null : declared + "=" + value;
+    if (splitBy.isEmpty()) { return declared; }
+var value = labels.getOrDefault(splitBy, "");
+return value.isEmpty() ? null : declared + "=" + value;
   }
 
   /** Returns the keys of the labels on which the selection depends. */

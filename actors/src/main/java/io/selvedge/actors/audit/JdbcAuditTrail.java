@@ -255,7 +255,7 @@ public final class JdbcAuditTrail implements AuditTrail {
               connection,
               query,
               "kind = 'SITE' AND entity = ? AND POSITION(? IN details) > 0",
-              node.site().isEmpty() ? node.name() : node.site(),
+              node.site(),
               '"' + node.name() + '"'));
     }
     entries.addAll(outages);

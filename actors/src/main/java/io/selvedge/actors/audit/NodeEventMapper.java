@@ -141,7 +141,7 @@ final class NodeEventMapper {
 
   private static String rolesAndSite(NodeSpec spec) {
     var roles = Texts.join(" and ", spec.node().roles());
-    return spec.node().site().isEmpty()
+    return spec.node().site().equals(spec.node().name())
         ? "as " + roles
         : "as %s at site %s".formatted(roles, spec.node().site());
   }

@@ -92,7 +92,7 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
       if (node.roles().contains(Role.EDGE.toString())) {
         sites
             .computeIfAbsent(
-                node.site().isEmpty() ? node.name() : node.site(), _ -> new ArrayList<>())
+                node.site(), _ -> new ArrayList<>())
             .add(node);
       }
     }

@@ -109,7 +109,7 @@ public final class BackboneTunnelSelector {
       return null;
     }
     return new Candidate(
-        node.name(), site(node), hash(node.name()), !node.publicAddresses().isEmpty());
+        node.name(), node.site(), hash(node.name()), !node.publicAddresses().isEmpty());
   }
 
   /** Derives a site from its edges, and returns whether the result has changed. */
@@ -186,13 +186,7 @@ public final class BackboneTunnelSelector {
     return others.size() < MAX_LINKS || others.contains(from.name());
   }
 
-  /**
-   * Returns the name of a node's site. A node without a site forms a site of its own, named after
-   * the node.
-   */
-  public static String site(NodeIntent node) {
-    return node.site().isEmpty() ? node.name() : node.site();
-  }
+  
 
   /** Derives the peers of a site's edges from the links of that site. */
   private void updatePeers(String site) {

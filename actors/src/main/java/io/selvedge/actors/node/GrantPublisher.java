@@ -114,7 +114,7 @@ final class GrantPublisher {
     return new NodeGrant(
         node.name(),
         node.roles(),
-        node.site().isEmpty() ? node.name() : node.site(),
+        node.site(),
         node.zone(),
         node.region(),
         allocation.fabricAddress(),

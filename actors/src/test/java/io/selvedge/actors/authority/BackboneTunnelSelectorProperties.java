@@ -38,8 +38,8 @@ class BackboneTunnelSelectorProperties {
         if (backbone.getOrDefault(node.name(), new TreeSet<>()).contains(peer.name())) {
           assertThat(node.roles()).containsExactly(Role.EDGE);
           assertThat(backbone.get(peer.name())).contains(node.name());
-          assertThat(BackboneTunnelSelector.site(peer))
-              .isNotEqualTo(BackboneTunnelSelector.site(node));
+          assertThat(peer.site())
+              .isNotEqualTo(node.site());
           assertThat(isPublic(node) || isPublic(peer)).isTrue();
         }
       }
@@ -53,7 +53,7 @@ class BackboneTunnelSelectorProperties {
     var edges = nodes.stream().filter(node -> node.roles().equals(Set.of(Role.EDGE))).toList();
     var sites = new TreeMap<String, Boolean>();
     edges.forEach(
-        node -> sites.merge(BackboneTunnelSelector.site(node), isPublic(node), Boolean::logicalOr));
+        node -> sites.merge(node.site(), isPublic(node), Boolean::logicalOr));
     var linked = linked(edges, ReferencePublisher.backbone(nodes));
     sites.forEach((site, hasPublicAddress) -> {
       long reachable =
@@ -127,7 +127,7 @@ class BackboneTunnelSelectorProperties {
   private static Map<String, Set<String>> linked(
       List<NodeIntent> edges, Map<String, ? extends Set<String>> backbone) {
     var siteOf = new TreeMap<String, String>();
-    edges.forEach(node -> siteOf.put(node.name(), BackboneTunnelSelector.site(node)));
+    edges.forEach(node -> siteOf.put(node.name(), node.site()));
     var linked = new TreeMap<String, Set<String>>();
     backbone.forEach((name, peers) ->
         peers.forEach(peer ->

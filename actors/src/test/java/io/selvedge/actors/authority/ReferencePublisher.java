@@ -209,7 +209,7 @@ final class ReferencePublisher {
     return new NodeGrant(
         node.name(),
         node.roles(),
-        BackboneTunnelSelector.site(node),
+        node.site(),
         node.zone(),
         node.region(),
         address,

@@ -159,8 +159,7 @@ record ListedObject(
             "HEALTH",
             text(node.map(StatusReply.Node::health).map(FabricStatus.NodeHealthPeriod::state)));
         cells.put("ROLES", text(node.map(StatusReply.Node::roles)));
-        // A node without a site label forms its own site.
-        cells.put("SITE", text(node.map(each -> each.site().isEmpty() ? name : each.site())));
+        cells.put("SITE", text(node.map(StatusReply.Node::site)));
         cells.put("POD CIDRS", text(node.map(StatusReply.Node::podCidrs)));
         cells.put("COMMUNITIES", text(node.map(StatusReply.Node::communities)));
         cells.put("FABRIC ADDRESS", text(node.map(StatusReply.Node::fabricAddress)));

@@ -21,7 +21,7 @@ record SiteStatus(
     String name, String health, int online, Instant since, String region, List<String> nodes) {
   static List<SiteStatus> of(StatusReply status) {
     return status.nodes().stream()
-        .collect(Collectors.groupingBy(node -> node.site().isEmpty() ? node.name() : node.site()))
+        .collect(Collectors.groupingBy(StatusReply.Node::site))
         .entrySet()
         .stream()
         .map(SiteStatus::of)

@@ -269,7 +269,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
           check == null ? node.health() == null ? "" : node.health().state() : check.state(),
           check == null ? "" : Objects.toString(check.dropped(), ""),
           String.join(",", node.roles()),
-          node.site().isEmpty() ? node.name() : node.site(),
+          node.site(),
           Objects.toString(node.fabricAddress(), ""),
           String.join(",", node.podCidrs()),
           Terminal.time(node.since()),

@@ -191,11 +191,12 @@ final class ConsoleSnapshot {
     private @Nullable Instant contactLost;
     private @Nullable String partition;
 
-    NodeRowBuilder(FabricStatus.Node node, Map<String, SiteTotalsCollector> sites) {
-      this.node = node;
+    NodeRowBuilder(FabricStatus.Node node, @Nullable Intent intent, Map<String, SiteTotalsCollector> sites) { this.node = node;
+ var label = intent == null ? null : intent.labels(node.name()).get(Intent.NodeIntent.SITE);
+ boolean hasSite = !node.site().equals(node.name()) || node.site().equals(label);
       this.sums =
           sites.computeIfAbsent(
-              !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
+              hasSite ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
               name -> new SiteTotalsCollector(name, node.region()));
       this.site = sums.name();
       this.connector = node.roles().contains(Role.CONNECTOR.toString());
@@ -299,7 +300,7 @@ final class ConsoleSnapshot {
   ConsoleSnapshot(FabricStatus status, LiveFacts contact) {
     this.status = status;
     var sums = new HashMap<String, SiteTotalsCollector>();
-    status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, sums)));
+    status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, contact.intent(), sums)));
     for (var tunnel : status.tunnels()) {
       var a = draft(tunnel.low());
       var b = draft(tunnel.high());

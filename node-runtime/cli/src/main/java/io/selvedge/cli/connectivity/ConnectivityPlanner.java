@@ -221,7 +221,7 @@ final class ConnectivityPlanner {
         continue;
       }
       reported.add(Set.of(low.name(), high.name()));
-      boolean lan = tunnel.onLan() || (!low.site().isEmpty() && low.site().equals(high.site()));
+      boolean lan = tunnel.onLan() || low.site().equals(high.site());
       var kind =
           switch (tunnel.state()) {
             case "established" -> lan ? PathKind.LAN : PathKind.DIRECT;

@@ -564,7 +564,21 @@ class EffectiveIntentBuilderTest {
     assertThat(communities()).isEqualTo("{line=[beijing.node0, beijing.node3]}");
   }
 
-  /** An edge can make its own Node invalid, and must not keep its access that way. */
+  @Test
+void treatsEmptySiteLabelAsMissing() throws IOException {
+  select("splitBy: selvedge.io/site");
+  for (var node : List.of("node1", "node2")) {
+    replace(node + ".yaml", "labels: { ", "labels: { selvedge.io/site: '', ");
+  }
+
+  assertThat(communities()).isEqualTo("{line=[]}");
+  assertThat(intent().nodes().values())
+      .extracting(Intent.NodeIntent::site)
+      .containsExactly("node0", "node1", "node2");
+  assertThat(errors).isEmpty();
+}
+
+/** An edge can make its own Node invalid, and must not keep its access that way. */
   @Test
   void relabellingAppliesToAnInvalidNode() throws IOException {
     select("nodeSelector: { matchExpressions: [{ key: stolen, operator: DoesNotExist }] }");
