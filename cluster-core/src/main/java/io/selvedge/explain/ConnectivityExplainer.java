@@ -364,7 +364,7 @@ public final class ConnectivityExplainer {
   /** Returns the end-to-end tunnel that the traffic uses, or null. */
   private @Nullable PeerPlan endToEnd() {
     var planned = Objects.requireNonNull(peer);
-    return nextHop().equals(planned) ? null : planned.alternates().endToEnd();
+    return nextHop().equals(planned) ? null : planned.relayed().endToEnd();
   }
 
   private String routes() {

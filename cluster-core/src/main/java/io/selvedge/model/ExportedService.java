@@ -78,24 +78,17 @@ public record ExportedService(ServiceSpec spec) implements Payload {
     var export = service.options().export();
     return new ExportedService(
         new ServiceSpec(
-            service.namespace(),
-            service.name(),
-            service.clusterIps().isEmpty() ? List.of() : ANY_CLUSTER_IP,
-            ports,
-            Math.min(service.affinitySeconds(), MAX_AFFINITY_SECONDS),
-            ServiceSpec.TrafficDistribution.EVEN,
-            pods,
-            new ServiceSpec.Options(
-                new TreeMap<>(),
-                List.of(),
-                false,
-                false,
-                service.options().publishNotReady(),
-                "",
-                service.options().global() || export == null,
-                false,
-                ServiceExposure.NONE,
-                export)));
+                service.namespace(),
+                service.name(),
+                service.clusterIps().isEmpty() ? List.of() : ANY_CLUSTER_IP,
+                ports,
+                Math.min(service.affinitySeconds(), MAX_AFFINITY_SECONDS),
+                ServiceSpec.TrafficDistribution.EVEN,
+                pods,
+                ServiceSpec.Options.DEFAULT.withDns(
+                    service.options().publishNotReady(),
+                    service.options().global() || export == null))
+            .withExport(export));
   }
 
   /** Returns the record subject for a part of an export, such as {@code shop/till#3}. */

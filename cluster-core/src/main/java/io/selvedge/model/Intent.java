@@ -186,8 +186,8 @@ public record Intent(
     public static final String REGION = "topology.kubernetes.io/region";
 
     public NodeIntent {
- site = site.isEmpty() ? name : site;
- roles = Immutable.sortedSet(roles);
+      site = site.isEmpty() ? name : site;
+      roles = Immutable.sortedSet(roles);
       podCidrs = Immutable.sortedSet(podCidrs);
       publicAddresses = List.copyOf(publicAddresses);
       blocks = Immutable.sortedSet(blocks);

@@ -41,9 +41,11 @@ public record NodeSelection(LabelSelector selector, String splitBy) {
     if (!selector.matches(labels) || labels.containsKey(DELETED)) {
       return null;
     }
-    if (splitBy.isEmpty()) { return declared; }
-var value = labels.getOrDefault(splitBy, "");
-return value.isEmpty() ? null : declared + "=" + value;
+    if (splitBy.isEmpty()) {
+      return declared;
+    }
+    var value = labels.getOrDefault(splitBy, "");
+    return value.isEmpty() ? null : declared + "=" + value;
   }
 
   /** Returns the keys of the labels on which the selection depends. */

@@ -170,6 +170,34 @@ public record ServiceSpec(
       exposure = ServiceExposure.NONE.equals(exposure) ? ServiceExposure.NONE : exposure;
     }
 
+    public Options withRouting(List<TopologyLevel> levels, boolean nodeLocal) {
+      return new Options(
+          selector,
+          levels,
+          nodeLocal,
+          externalLocal,
+          publishNotReady,
+          externalName,
+          global,
+          otherProxy,
+          exposure,
+          export);
+    }
+
+    public Options withDns(boolean listsUnready, boolean isGlobal) {
+      return new Options(
+          selector,
+          topologyLevels,
+          internalLocal,
+          externalLocal,
+          listsUnready,
+          externalName,
+          isGlobal,
+          otherProxy,
+          exposure,
+          export);
+    }
+
     private Options with(ServiceExposure newExposure, @Nullable ServiceExportSettings newExport) {
       return new Options(
           selector,

@@ -146,7 +146,7 @@ final class IncrementalPeerPlanner {
       plans = plans.with(node, unused ? null : plan);
       unassigned = unassigned.with(node, unused ? plan : null);
       forwarding.put(node, plan == null ? Map.of() : planner.forwardingRoutes(here, node, view));
-      endToEnd.put(node, cidrsOf(plan == null ? null : plan.alternates().endToEnd()));
+      endToEnd.put(node, cidrsOf(plan == null ? null : plan.relayed().endToEnd()));
     }
     this.own = own;
     this.settings = settings;

@@ -195,7 +195,16 @@ public sealed interface IpResource extends HostResource {
      * Makes a prefix unreachable unless another route matches, so that its traffic fails closed.
      */
     public static Route unreachable(Cidr to) {
-      return new Route(to, MAIN_TABLE, UNREACHABLE_METRIC, 0, null, null, null, 0, null);
+      return unreachable(to, MAIN_TABLE, UNREACHABLE_METRIC);
+    }
+
+    private static Route unreachable(Cidr to, int table, long metric) {
+      return new Route(to, table, metric, 0, null, null, null, 0, null);
+    }
+
+    private static Route of(
+        Cidr to, int table, String device, @Nullable IpAddress via, @Nullable IpAddress source) {
+      return new Route(to, table, 0, 0, device, via, source, 0, null);
     }
 
     /**
@@ -203,17 +212,17 @@ public sealed interface IpResource extends HostResource {
      * service NAT rules.
      */
     public static Route toDevice(Cidr to, String device) {
-      return new Route(to, MAIN_TABLE, 0, 0, device, null, null, 0, null);
+      return of(to, MAIN_TABLE, device, null, null);
     }
 
     /** Sends packets for a peer's prefix through a healthy tunnel. */
     public static Route path(Cidr to, String device, IpAddress source) {
-      return new Route(to, PATH_TABLE, 0, 0, device, null, source, 0, null);
+      return of(to, PATH_TABLE, device, null, source);
     }
 
     /** Sends only probes, of any size, to a peer through an established tunnel. */
     public static Route probe(IpAddress to, String device, IpAddress source) {
-      return new Route(to.asCidr(), PROBE_TABLE, 0, 0, device, null, source, 0, null);
+      return of(to.asCidr(), PROBE_TABLE, device, null, source);
     }
 
     /**
@@ -225,8 +234,8 @@ public sealed interface IpResource extends HostResource {
      */
     public static Route edge(Cidr to, @Nullable NextHop hop) {
       return hop == null
-          ? new Route(to, EDGE_TABLE, 0, 0, null, null, null, 0, null)
-          : new Route(to, EDGE_TABLE, 0, 0, hop.device(), hop.via(), hop.source(), 0, null);
+          ? unreachable(to, EDGE_TABLE, 0)
+          : of(to, EDGE_TABLE, hop.device(), hop.via(), hop.source());
     }
 
     /** Sends packets through a specific uplink. */

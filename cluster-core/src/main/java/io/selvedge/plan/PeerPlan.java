@@ -56,6 +56,10 @@ public record PeerPlan(
         : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
   }
 
+  public TunnelFallbackOptions.Relayed relayed() {
+    return alternates.relayed();
+  }
+
   PeerPlan with(Connection newConnection, TunnelFallbackOptions newAlternates) {
     return new PeerPlan(
         peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
@@ -64,16 +68,7 @@ public record PeerPlan(
   /** Returns a copy without the direct tunnel. */
   PeerPlan onlyRelayed() {
     return new PeerPlan(
-        peer,
-        name,
-        kind,
-        address,
-        pods,
-        PathType.RELAY,
-        null,
-        List.of(),
-        reason,
-        TunnelFallbackOptions.relayed(alternates.edgeRelayRoutes(), alternates.endToEnd()));
+        peer, name, kind, address, pods, PathType.RELAY, null, List.of(), reason, relayed());
   }
 
   PeerPlan withConnection(
@@ -126,14 +121,16 @@ public record PeerPlan(
      */
     REMOTE_EDGE,
 
-    /** The tunnel between two edges through a relay; see {@link TunnelFallbackOptions#endToEnd}. */
+    /** The tunnel between two edges through a relay; see {@link TunnelFallbackOptions.Relayed}. */
     END_TO_END;
 
     /** Returns the IKE daemon that manages tunnels of this kind. */
     public IkeDaemon daemon() {
-      return this == CONNECTOR
-          ? IkeDaemon.RELAY
-          : this == END_TO_END ? IkeDaemon.END_TO_END : IkeDaemon.DIRECT;
+      return switch (this) {
+        case CONNECTOR -> IkeDaemon.RELAY;
+        case END_TO_END -> IkeDaemon.END_TO_END;
+        default -> IkeDaemon.DIRECT;
+      };
     }
   }
 

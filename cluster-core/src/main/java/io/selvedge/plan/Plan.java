@@ -107,7 +107,7 @@ public record Plan(
    */
   public Stream<PeerPlan> tunnels() {
     return peers.values().stream()
-        .flatMap(peer -> Stream.of(peer, peer.alternates().endToEnd()))
+        .flatMap(peer -> Stream.of(peer, peer.relayed().endToEnd()))
         .filter(Objects::nonNull);
   }
 

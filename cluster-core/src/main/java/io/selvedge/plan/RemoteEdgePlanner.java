@@ -275,8 +275,8 @@ final class RemoteEdgePlanner {
               connection,
               connection == null ? List.of() : routes(edge, selectors),
               reason,
-              new TunnelFallbackOptions(
-                  false, punch, 0, null, null, false, List.of(), null, List.of())));
+              new TunnelFallbackOptions.Direct(
+                  punch, false, TunnelFallbackOptions.Relayed.NONE, List.of())));
     }
 
     /**

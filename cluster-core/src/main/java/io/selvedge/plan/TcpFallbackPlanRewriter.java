@@ -39,13 +39,13 @@ public final class TcpFallbackPlanRewriter {
       if (peer != null
           && overUdp != null
           && overUdp.initiator()
-          && peer.alternates().tcpPort() != 0) {
-        int port = peer.alternates().tcpPort();
+          && peer.alternates() instanceof TunnelFallbackOptions.ToConnector options
+          && options.tcpPort() != 0) {
         moved.add(
             peer.withConnection(
                 overUdp.withRemote(List.of(loopbackAddress(peer)), PORT),
-                "over TCP port %d because UDP is blocked".formatted(port),
-                peer.alternates().withUdpConnection(overUdp)));
+                "over TCP port %d because UDP is blocked".formatted(options.tcpPort()),
+                options.withUdpConnection(overUdp)));
       }
     }
     return plan.withConnectors(moved);

@@ -9,70 +9,96 @@ import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The options for reaching a peer other than by its default tunnel: hole punching, TCP fallback,
- * IKE workers and relay edges.
- *
- * @param usesOtherConnector on a connector, whether the peer reports other active connectors, which
- *     then forward its packets
- * @param punch the NAT mappings for UDP hole punching; null unless the tunnel crosses two NATs
- * @param tcpPort the connector's port for TCP fallback when UDP is blocked; 0 if there is none
- * @param overUdp the regular UDP connection while the tunnel uses TCP fallback; otherwise null
- * @param assigned the connector's IKE worker for this tunnel; null if there is none
- * @param relays whether the peer is an edge that relays traffic for this node
- * @param edgeRelayRoutes the routes that send packets for the peer's fabric address through a relay
- *     edge
- * @param endToEnd the tunnel between the fabric addresses of two edges, which transports their pod
- *     traffic while it is relayed; null for other peers
- * @param barred local addresses that tunnels to the peer must not use, because their uplinks have
- *     exhausted their data budgets
- */
-public record TunnelFallbackOptions(
-    boolean usesOtherConnector,
-    @Nullable HolePunchMappings punch,
-    int tcpPort,
-    @Nullable Connection overUdp,
-    @Nullable IkeWorkerAssignment assigned,
-    boolean relays,
-    List<Route> edgeRelayRoutes,
-    @Nullable PeerPlan endToEnd,
-    List<IpAddress> barred) {
-  public static final TunnelFallbackOptions NONE = relayed(List.of(), null);
-
-  public TunnelFallbackOptions {
-    edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
-    barred = List.copyOf(barred);
+/** The options for reaching a peer other than by its default tunnel. */
+public sealed interface TunnelFallbackOptions {
+  /** The options of a tunnel of which one end is a connector. */
+  record ToConnector(
+      boolean usesOtherConnector,
+      int tcpPort,
+      @Nullable Connection overUdp,
+      @Nullable IkeWorkerAssignment assigned,
+      List<IpAddress> barred)
+      implements TunnelFallbackOptions {
+    ToConnector withUdpConnection(Connection udp) {
+      return new ToConnector(false, tcpPort, udp, assigned, barred);
+    }
   }
 
-  static TunnelFallbackOptions relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd) {
-    return new TunnelFallbackOptions(
-        false, null, 0, null, null, false, edgeRelayRoutes, endToEnd, List.of());
+  /** The options of a tunnel that bypasses the connectors. */
+  record Direct(
+      @Nullable HolePunchMappings punch, boolean relays, Relayed relayed, List<IpAddress> barred)
+      implements TunnelFallbackOptions {}
+
+  /**
+   * The options for relaying traffic to a peer.
+   *
+   * @param edgeRelayRoutes the routes to the peer's fabric address through a relay edge
+   * @param endToEnd the tunnel between the fabric addresses of two edges, which transports their
+   *     pod traffic while it is relayed; null for other peers
+   */
+  record Relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd)
+      implements TunnelFallbackOptions {
+    public static final Relayed NONE = new Relayed(List.of(), null);
+
+    @Override
+    public Relayed relayed() {
+      return this;
+    }
   }
 
-  TunnelFallbackOptions withUdpConnection(Connection udp) {
-    return new TunnelFallbackOptions(
-        false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, endToEnd, barred);
+  default Relayed relayed() {
+    return Relayed.NONE;
   }
 
-  TunnelFallbackOptions withBarred(List<IpAddress> own) {
-    return new TunnelFallbackOptions(
-        usesOtherConnector,
-        punch,
-        tcpPort,
-        overUdp,
-        assigned,
-        relays,
-        edgeRelayRoutes,
-        endToEnd,
-        own);
+  /** Returns, on a connector, whether other connectors forward the peer's packets. */
+  default boolean usesOtherConnector() {
+    return false;
+  }
+
+  /** Returns the connector's port for TCP fallback, or 0. */
+  default int tcpPort() {
+    return 0;
+  }
+
+  /** Returns the regular UDP connection while the tunnel uses TCP fallback. */
+  default @Nullable Connection overUdp() {
+    return null;
+  }
+
+  default @Nullable IkeWorkerAssignment assigned() {
+    return null;
+  }
+
+  /** Returns the NAT mappings if the tunnel crosses two NATs. */
+  default @Nullable HolePunchMappings punch() {
+    return null;
+  }
+
+  /** Returns whether the peer is an edge that relays traffic for this node. */
+  default boolean relays() {
+    return false;
+  }
+
+  /** Returns the local addresses whose uplinks have exhausted their data budgets. */
+  default List<IpAddress> barred() {
+    return List.of();
+  }
+
+  default TunnelFallbackOptions withBarred(List<IpAddress> own) {
+    return switch (this) {
+      case ToConnector to ->
+          new ToConnector(to.usesOtherConnector, to.tcpPort, to.overUdp, to.assigned, own);
+      case Direct to -> new Direct(to.punch, to.relays, to.relayed, own);
+      case Relayed _ -> this;
+    };
   }
 
   /**
    * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
    * while the worker is unreachable.
    */
-  public record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
+  record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
 
   /** The external NAT mappings of the two ends of a hole-punched tunnel. */
-  public record HolePunchMappings(NatMapping local, NatMapping remote) {}
+  record HolePunchMappings(NatMapping local, NatMapping remote) {}
 }

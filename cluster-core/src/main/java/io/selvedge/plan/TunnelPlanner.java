@@ -11,6 +11,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.plan.PeerPlan.PathType;
 import io.selvedge.plan.PeerPlan.PeeringReason;
+import io.selvedge.plan.TunnelFallbackOptions.Relayed;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
@@ -94,16 +95,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         connection,
         isConnector(here) ? routes(here, remote, config.relayDevice()) : relayRoutes(here, all),
         new PlanReason(peering.rule(), records),
-        new TunnelFallbackOptions(
-            usesOtherConnector,
-            null,
-            fabric.ports().tcp(),
-            null,
-            assigned,
-            false,
-            List.of(),
-            null,
-            List.of()));
+        new TunnelFallbackOptions.ToConnector(
+            usesOtherConnector, fabric.ports().tcp(), null, assigned, List.of()));
   }
 
   /** Returns the routes through a connector, with an MTU that also fits if it forwards. */
@@ -179,24 +172,19 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
       records.addAll(List.of(here.grant().record(), there.grant().record()));
     }
     var routes = routes(here, remote, config.directDevice());
-    var endToEnd = community ? endToEnd(peering, here, there) : null;
-    var edgeRelayRoutes =
-        community ? routes(here, there.address(), config.directDevice()) : List.<Route>of();
+    var relayed =
+        community
+            ? new Relayed(
+                routes(here, there.address(), config.directDevice()),
+                endToEnd(peering, here, there))
+            : Relayed.NONE;
     var plain = DirectPath.between(here, there);
     var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
     if (path == null) {
       var reason =
           new PlanReason(
               peering.rule() + "; relayed because no direct path is known", List.copyOf(records));
-      return peer(
-          peering.kind(),
-          here,
-          there,
-          PathType.RELAY,
-          null,
-          List.of(),
-          reason,
-          TunnelFallbackOptions.relayed(edgeRelayRoutes, endToEnd));
+      return peer(peering.kind(), here, there, PathType.RELAY, null, List.of(), reason, relayed);
     }
     boolean initiator = path.initiator().equals(here.node());
     var target =
@@ -209,6 +197,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             ? null
             : DirectPath.NodePublicEndpoint.of(here)
                 .holePunchTo(DirectPath.NodePublicEndpoint.of(there));
+    boolean relays = transit != null && there.payload().isRelay();
     records.addAll(path.reason().records());
     return peer(
         peering.kind(),
@@ -219,16 +208,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             .withTransit(transit),
         routes,
         new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
-        new TunnelFallbackOptions(
-            false,
-            punch,
-            0,
-            null,
-            null,
-            transit != null && there.payload().isRelay(),
-            edgeRelayRoutes,
-            endToEnd,
-            List.of()));
+        new TunnelFallbackOptions.Direct(punch, relays, relayed, List.of()));
   }
 
   /**
@@ -277,7 +257,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             .map(route -> route.withRoomForEsp(outerMtu, address))
             .toList(),
         new PlanReason(peering.rule(), peering.records()),
-        TunnelFallbackOptions.NONE);
+        Relayed.NONE);
   }
 
   /** The remote addresses and port of a tunnel. The address list is empty on the responder. */

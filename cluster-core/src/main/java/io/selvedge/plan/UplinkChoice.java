@@ -111,7 +111,7 @@ public record UplinkChoice(
           || (!barred.isEmpty() && connection != null && connection.localAddress() == null)) {
         planned.put(
             peer.peer(),
-            exhausted || peer.alternates().endToEnd() == null ? null : peer.onlyRelayed());
+            exhausted || peer.relayed().endToEnd() == null ? null : peer.onlyRelayed());
         if (peer.isRemoteEdge()) {
           relayedEdges.put(peer.peer(), "no uplink with a remaining data budget reaches it");
         }

@@ -2,21 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
+
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.trust.View;
-import java.util.List;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
 /** Measures the cost of planning in a fabric of, by default, 10,000 edges in Communities of 100. */
 public class PlanBenchmark extends BenchmarkBase {
-  static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+  static final HostNetworkSettings DEFAULTS = hostSettings().build();
 
   /**
    * The node that plans: an edge with only its own scopes, an edge with all records, or the

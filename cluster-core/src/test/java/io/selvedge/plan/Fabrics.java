@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
+
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ConnectorPorts;
@@ -32,9 +34,7 @@ import java.util.TreeSet;
  */
 public final class Fabrics {
   public static final RecordPublicKey AUTHORITY = key(255);
-  public static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+  public static final HostNetworkSettings DEFAULTS = hostSettings().build();
 
   private final List<DecodedRecord> records = new ArrayList<>();
   private final Map<String, SortedSet<Integer>> communities = new TreeMap<>();

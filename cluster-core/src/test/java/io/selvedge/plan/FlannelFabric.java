@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
+
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -29,9 +31,7 @@ import java.util.stream.IntStream;
  */
 public final class FlannelFabric {
 
-  public static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, true, List.of());
+  public static final HostNetworkSettings DEFAULTS = hostSettings().inCloud().build();
 
   /** The host network of the cloud agent. */
   public static final UnderlayPrefixesAndRoutes HOST =

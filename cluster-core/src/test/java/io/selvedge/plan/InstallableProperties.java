@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
@@ -43,9 +44,7 @@ class InstallableProperties {
   private static final List<Cidr> FABRICS =
       List.of(Cidr.parse("100.71.0.0/16"), Cidr.parse("fd71::/64"));
 
-  private static final HostNetworkSettings WITHOUT_IPV6 =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false, List.of());
+  private static final HostNetworkSettings WITHOUT_IPV6 = hostSettings().withoutIpv6().build();
 
   /**
    * Generates, for each node, the indexes of the cluster CIDRs in which the node has a pod CIDR.

@@ -112,7 +112,7 @@ class PlanProperties {
     assertThat(there.kind()).isEqualTo(back.kind());
     assertThat(there.via()).isEqualTo(back.via());
     assertThat(there.connection() == null).isEqualTo(back.connection() == null);
-    assertMirrored(there.alternates().endToEnd(), back.alternates().endToEnd());
+    assertMirrored(there.relayed().endToEnd(), back.relayed().endToEnd());
     var forth = there.connection();
     var mirror = back.connection();
     if (forth != null && mirror != null) {

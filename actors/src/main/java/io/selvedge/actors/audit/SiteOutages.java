@@ -90,10 +90,7 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
     recorded.keySet().forEach(site -> sites.put(site, new ArrayList<>()));
     for (var node : status.nodes()) {
       if (node.roles().contains(Role.EDGE.toString())) {
-        sites
-            .computeIfAbsent(
-                node.site(), _ -> new ArrayList<>())
-            .add(node);
+        sites.computeIfAbsent(node.site(), _ -> new ArrayList<>()).add(node);
       }
     }
     var commands = new ArrayList<CommandEnvelope>();

@@ -186,8 +186,6 @@ public final class BackboneTunnelSelector {
     return others.size() < MAX_LINKS || others.contains(from.name());
   }
 
-  
-
   /** Derives the peers of a site's edges from the links of that site. */
   private void updatePeers(String site) {
     var byEdge = new HashMap<String, SortedSet<String>>();

@@ -38,8 +38,7 @@ class BackboneTunnelSelectorProperties {
         if (backbone.getOrDefault(node.name(), new TreeSet<>()).contains(peer.name())) {
           assertThat(node.roles()).containsExactly(Role.EDGE);
           assertThat(backbone.get(peer.name())).contains(node.name());
-          assertThat(peer.site())
-              .isNotEqualTo(node.site());
+          assertThat(peer.site()).isNotEqualTo(node.site());
           assertThat(isPublic(node) || isPublic(peer)).isTrue();
         }
       }
@@ -52,8 +51,7 @@ class BackboneTunnelSelectorProperties {
     var nodes = randomNodes(new Random(seed));
     var edges = nodes.stream().filter(node -> node.roles().equals(Set.of(Role.EDGE))).toList();
     var sites = new TreeMap<String, Boolean>();
-    edges.forEach(
-        node -> sites.merge(node.site(), isPublic(node), Boolean::logicalOr));
+    edges.forEach(node -> sites.merge(node.site(), isPublic(node), Boolean::logicalOr));
     var linked = linked(edges, ReferencePublisher.backbone(nodes));
     sites.forEach((site, hasPublicAddress) -> {
       long reachable =

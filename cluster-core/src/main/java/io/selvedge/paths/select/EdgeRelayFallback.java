@@ -88,7 +88,7 @@ final class EdgeRelayFallback {
       List<PathAction> actions) {
     for (var peer : plan.peers().values()) {
       var tunnels = PeerIkeSas.with(peer, observed);
-      if (!peer.alternates().edgeRelayRoutes().isEmpty()
+      if (!peer.relayed().edgeRelayRoutes().isEmpty()
           && tunnels.isEstablished()
           && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)
           && notStalled.test(peer)

@@ -34,7 +34,7 @@ final class PathClassifier {
     boolean initiated =
         connection != null && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
     var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
-    var endToEnd = peer.alternates().endToEnd();
+    var endToEnd = peer.relayed().endToEnd();
     var encrypting =
         type == PathType.RELAY && endToEnd != null && observed.has(endToEnd.daemon())
             ? PeerIkeSas.with(endToEnd, observed).current()

@@ -229,10 +229,10 @@ public final class PathSelector {
     var relayed = new HashMap<String, PeerPlan>();
     for (var peer : plan.peers().values()) {
       if (edge != null
-          && !peer.alternates().edgeRelayRoutes().isEmpty()
+          && !peer.relayed().edgeRelayRoutes().isEmpty()
           && !PeerIkeSas.with(peer, observed).isEstablished()) {
         addRoutes(
-            peer.alternates().edgeRelayRoutes(),
+            peer.relayed().edgeRelayRoutes(),
             "no connector is reachable, so edge %s relays".formatted(edge.name()),
             peer,
             routes);
@@ -254,7 +254,7 @@ public final class PathSelector {
       long now,
       Map<String, PlannedResource<IpResource>> routes,
       List<PathAction> actions) {
-    var tunnel = peer.alternates().endToEnd();
+    var tunnel = peer.relayed().endToEnd();
     if (tunnel == null || !observed.has(tunnel.daemon())) {
       return;
     }

@@ -218,16 +218,21 @@ public final class PolicyCompiler {
 
   /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
   private boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
-    return (substitutions.equals(GatewayAddressSubstitutions.NONE)
+    boolean keepsSubstitutions =
+        substitutions.equals(GatewayAddressSubstitutions.NONE)
             || Objects.equals(
-                before.rules().get(Direction.EGRESS), after.rules().get(Direction.EGRESS)))
-        && before.tier() == Tier.NAMESPACE
-        && after.tier() == Tier.NAMESPACE
-        && before.subject().equals(after.subject())
-        && before.rules().keySet().equals(after.rules().keySet())
-        && before.rules().entrySet().stream()
-            .allMatch(entry ->
-                entry.getValue().isEmpty() == List.of().equals(after.rules().get(entry.getKey())));
+                before.rules().get(Direction.EGRESS), after.rules().get(Direction.EGRESS));
+    boolean namespaced = before.tier() == Tier.NAMESPACE && after.tier() == Tier.NAMESPACE;
+    boolean sameChains =
+        before.rules().keySet().equals(after.rules().keySet())
+            && before.rules().entrySet().stream()
+                .allMatch(entry ->
+                    entry.getValue().isEmpty()
+                        == List.of().equals(after.rules().get(entry.getKey())));
+    return keepsSubstitutions
+        && namespaced
+        && sameChains
+        && before.subject().equals(after.subject());
   }
 
   /**

@@ -15,6 +15,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.replication.service.ImportedServices;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.trust.View;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -385,13 +386,7 @@ public final class EndpointReachabilityView {
    */
   @Nullable Set<Subject> changedNodesSince(
       EndpointReachabilityView before, Set<Subject> rewritten) {
-    if (!selectionInputs().equals(before.selectionInputs())
-        || !baseConfig.equals(before.baseConfig)
-        || !Objects.equals(connector, before.connector)
-        || !Objects.equals(view.settings(), before.view.settings())
-        || !view.clusterSet().remoteCidrs().equals(before.view.clusterSet().remoteCidrs())
-        || !Objects.equals(exportNamespaces(), before.exportNamespaces())
-        || (own.isEdge() && !plan.cloud().hosts().equals(before.plan.cloud().hosts()))) {
+    if (!commonInputs().equals(before.commonInputs())) {
       return null;
     }
     var changed = new HashSet<Subject>();
@@ -414,9 +409,16 @@ public final class EndpointReachabilityView {
     return cluster == null ? null : cluster.admission().exportNamespaces();
   }
 
-  /** Returns the fields of the local node's grant that endpoint selection depends on. */
-  private List<Object> selectionInputs() {
-    return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
+  /** Returns the values on which the selection of every endpoint depends. */
+  private List<@Nullable Object> commonInputs() {
+    return Arrays.asList(
+        List.of(own.name(), own.roles(), own.site(), own.zone(), own.region()),
+        baseConfig,
+        connector,
+        view.settings(),
+        view.clusterSet().remoteCidrs(),
+        exportNamespaces(),
+        own.isEdge() ? plan.cloud().hosts() : null);
   }
 
   private void addChangedLinks(EndpointReachabilityView other, Set<Subject> changed) {

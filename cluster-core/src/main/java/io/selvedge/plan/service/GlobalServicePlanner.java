@@ -2,13 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -72,17 +70,7 @@ public final class GlobalServicePlanner {
         affinitySeconds,
         distribution,
         new TreeSet<>(),
-        new ServiceSpec.Options(
-            new TreeMap<>(),
-            nearness,
-            internalLocal,
-            false,
-            false,
-            "",
-            false,
-            false,
-            ServiceExposure.NONE,
-            null));
+        ServiceSpec.Options.DEFAULT.withRouting(nearness, internalLocal));
   }
 
   /**

@@ -209,15 +209,13 @@ public final class ServiceExporter {
       boolean serves =
           each.pod().attributes().condition() != ServiceSpec.EndpointCondition.UNREADY
               || spec.options().publishNotReady();
-      if (address != null
-          && serves
-          && !each.isGone()
-          && link != DampedPeerState.State.DOWN
-          && address.isWithin(shared)
-          && (node == null
-              || !unconfirmed.contains(node)
-              || exportedBefore == null
-              || exportedBefore.contains(address))) {
+      boolean alive = !each.isGone() && link != DampedPeerState.State.DOWN;
+      boolean awaitsNode =
+          node != null
+              && unconfirmed.contains(node)
+              && exportedBefore != null
+              && !exportedBefore.contains(address);
+      if (address != null && address.isWithin(shared) && serves && alive && !awaitsNode) {
         usable.add(
             new ExportableEndpoint(
                 new ServiceSpec.Pod(null, each.pod().name(), address, each.pod().attributes()),

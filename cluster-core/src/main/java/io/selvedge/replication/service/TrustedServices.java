@@ -364,14 +364,12 @@ public final class TrustedServices {
       var now = shards.get(number);
       var then = before.shards.get(number);
       for (int i = 0, j = 0; now != then && (i < now.size() || j < then.size()); ) {
-        int order =
-            i == now.size()
-                ? 1
-                : j == then.size()
-                    ? -1
-                    : now.get(i) == then.get(j)
-                        ? 0
-                        : now.get(i).name().compareTo(then.get(j).name());
+        int order;
+        if (i == now.size() || j == then.size()) {
+          order = i == now.size() ? 1 : -1;
+        } else {
+          order = now.get(i) == then.get(j) ? 0 : now.get(i).name().compareTo(then.get(j).name());
+        }
         if (order != 0 || (now.get(i) != then.get(j) && !now.get(i).equals(then.get(j)))) {
           names.add((order > 0 ? then.get(j) : now.get(i)).name());
         }

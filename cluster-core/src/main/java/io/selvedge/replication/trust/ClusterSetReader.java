@@ -206,10 +206,11 @@ final class ClusterSetReader {
       failClosed(admission.podCidrs());
       failClosed(admission.retainedCidrs());
     }
-    var problem =
-        admission.removed()
-            ? remote && admission.left() ? ClusterSetView.LEFT : ClusterSetView.REMOVED
-            : conflict == null ? conflictWithAdmitted(admission) : conflict;
+    if (admission.removed()) {
+      problems.put(name, remote && admission.left() ? ClusterSetView.LEFT : ClusterSetView.REMOVED);
+      return;
+    }
+    var problem = conflict == null ? conflictWithAdmitted(admission) : conflict;
     if (problem != null) {
       problems.put(name, problem);
       return;

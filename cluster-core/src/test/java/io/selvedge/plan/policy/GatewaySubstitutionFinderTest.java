@@ -4,6 +4,7 @@ package io.selvedge.plan.policy;
 
 import static io.selvedge.model.TransportProtocol.TCP;
 import static io.selvedge.model.TransportProtocol.UDP;
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
@@ -36,8 +37,7 @@ class GatewaySubstitutionFinderTest {
   private static final IpAddress CLOUD_HOST = IpAddress.parse("172.31.0.2");
   private static final IpAddress DNS = IpAddress.parse("169.254.25.10");
   private static final HostNetworkSettings HOST =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of(DNS));
+      hostSettings().withNameServers(List.of(DNS)).build();
 
   private final GatewaySubstitutionFinder finder = new GatewaySubstitutionFinder();
 

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
 import io.selvedge.plan.service.DnsFallbackPlan.Mode;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
@@ -106,9 +106,7 @@ class DnsFallbackPlanTest {
   }
 
   private ServiceDnsSnapshot facts(int node) {
-    var host =
-        new HostNetworkSettings(
-            "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, DNS);
+    var host = hostSettings().withNameServers(DNS).build();
     var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
     return new ServiceDnsSnapshot(
         fabric.services, fabric.view, plan, fabric.links, TrustedExports.NONE);

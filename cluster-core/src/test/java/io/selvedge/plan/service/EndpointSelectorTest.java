@@ -357,10 +357,11 @@ class EndpointSelectorTest {
     var others = new StringJoiner(", ");
     for (var each : choice.evaluations()) {
       var address = each.to().toString().replace("10.244.", "");
-      var _ =
-          each.verdict() == EndpointSelector.Verdict.CHOSEN
-              ? chosen.add(address)
-              : others.add(address + " " + each.verdict());
+      if (each.verdict() == EndpointSelector.Verdict.CHOSEN) {
+        chosen.add(address);
+      } else {
+        others.add(address + " " + each.verdict());
+      }
     }
     return choice.rule() + ": " + chosen + "; " + others;
   }

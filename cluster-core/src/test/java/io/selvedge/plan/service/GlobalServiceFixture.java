@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
@@ -15,7 +16,6 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -194,17 +194,7 @@ public final class GlobalServiceFixture {
         0,
         ServiceSpec.TrafficDistribution.EVEN,
         new TreeSet<>(),
-        new ServiceSpec.Options(
-            new TreeMap<>(Map.of("app", name)),
-            List.of(),
-            false,
-            false,
-            false,
-            "",
-            true,
-            false,
-            ServiceExposure.NONE,
-            null));
+        serviceOptions().selecting(name).global().build());
   }
 
   public static ServiceSpec withPorts(ServiceSpec service, Port... ports) {

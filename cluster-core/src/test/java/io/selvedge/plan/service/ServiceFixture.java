@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
@@ -14,7 +16,6 @@ import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.Subject;
@@ -30,7 +31,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -44,18 +44,7 @@ public final class ServiceFixture {
   static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
   static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0",
-          "ipsec1",
-          "selvedge0",
-          "cni0",
-          7946,
-          7948,
-          2551,
-          0,
-          true,
-          false,
-          List.of(IpAddress.parse("192.0.2.53")));
+      hostSettings().withNameServers(List.of(IpAddress.parse("192.0.2.53"))).build();
 
   final Map<Subject, DampedPeerState> links = new HashMap<>();
   TrustedServices services = TrustedServices.NONE;
@@ -192,17 +181,12 @@ public final class ServiceFixture {
             ? ServiceSpec.TrafficDistribution.EVEN
             : ServiceSpec.TrafficDistribution.NEAREST,
         new TreeSet<>(pods),
-        new ServiceSpec.Options(
-            new TreeMap<>(Map.of("app", name)),
-            nearness,
-            local,
-            local,
-            false,
-            "",
-            false,
-            false,
-            ServiceExposure.NONE,
-            null));
+        serviceOptions()
+            .selecting(name)
+            .withLevels(nearness)
+            .internalLocal(local)
+            .externalLocal(local)
+            .build());
   }
 
   public void putService(ServiceSpec service) {

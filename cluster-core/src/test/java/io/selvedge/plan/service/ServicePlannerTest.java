@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static io.selvedge.plan.service.ServiceFixture.pod;
 import static io.selvedge.plan.service.ServiceFixture.till;
 import static io.selvedge.replication.gossip.TestRecords.node;
@@ -130,17 +131,7 @@ class ServicePlannerTest {
             0,
             local.distribution(),
             local.pods(),
-            new ServiceSpec.Options(
-                new TreeMap<>(),
-                List.of(),
-                false,
-                false,
-                false,
-                "",
-                true,
-                false,
-                ServiceExposure.NONE,
-                null)));
+            serviceOptions().global().build()));
     var change = Objects.requireNonNull(all.next(fixture.services, fixture.locality()));
 
     assertThat(change.before().getLast().entry().kind()).isEqualTo(ServiceFrontend.Kind.HOST_PORT);
@@ -170,17 +161,7 @@ class ServicePlannerTest {
                 0,
                 till.distribution(),
                 till.pods(),
-                new ServiceSpec.Options(
-                    new TreeMap<>(),
-                    List.of(),
-                    false,
-                    true,
-                    false,
-                    "",
-                    false,
-                    true,
-                    EXPOSURE,
-                    null)));
+                serviceOptions().externalLocal(true).withExposure(EXPOSURE).otherProxy().build()));
     assertThat(planner.frontends())
         .map(each -> each.entry().kind() + " " + each.backends())
         .containsExactly("OTHER_PROXY []");

@@ -34,6 +34,13 @@ public final class DnsResponseWriter {
     AaRaHeaderFlags(int flags) {
       this.flags = flags;
     }
+
+    public static AaRaHeaderFlags of(boolean authoritative, boolean recursive) {
+      if (authoritative) {
+        return recursive ? AUTHORITATIVE_RECURSIVE : AUTHORITATIVE_ONLY;
+      }
+      return recursive ? FORWARDED : NONE;
+    }
   }
 
   public byte[] bytes() {

@@ -230,12 +230,7 @@ public final class DnsResponder {
             : client.local() || cookies.isValid(cookie, client.address())
                 ? query.udpLimit()
                 : query.size();
-    var serverFlags =
-        origin == DnsResponseSource.ZONE
-            ? (client.local()
-                ? AaRaHeaderFlags.AUTHORITATIVE_RECURSIVE
-                : AaRaHeaderFlags.AUTHORITATIVE_ONLY)
-            : (client.local() ? AaRaHeaderFlags.FORWARDED : AaRaHeaderFlags.NONE);
+    var serverFlags = AaRaHeaderFlags.of(origin == DnsResponseSource.ZONE, client.local());
     int size =
         writer.write(
             query,

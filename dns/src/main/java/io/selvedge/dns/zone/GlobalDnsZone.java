@@ -39,11 +39,13 @@ record GlobalDnsZone(DnsServiceLookup directory) {
     if (path.size() != 3 || !directory.isCluster(path.getFirst())) {
       return false;
     }
+    var namespace = path.get(1);
+    var serviceName = path.getLast();
     if (!isLocalCluster(path.getFirst())) {
-      var imported = directory.findImported(path.get(1), path.get(2));
+      var imported = directory.findImported(namespace, serviceName);
       return imported != null && imported.inCluster(path.getFirst()) != null;
     }
-    var service = directory.find(path.get(1), path.get(2));
+    var service = directory.find(namespace, serviceName);
     return service != null && service.spec().options().global();
   }
 
@@ -64,11 +66,13 @@ record GlobalDnsZone(DnsServiceLookup directory) {
           ? query.noData("this name is only a parent of Service names")
           : query.nxDomain("there is no Service in this namespace");
     }
+    var namespace = path.get(1);
+    var serviceName = path.get(2);
     var hostname = path.size() == 5 ? path.getLast() : null;
     var imported =
         cluster != null && isLocalCluster(cluster)
             ? null
-            : directory.findImported(path.get(1), path.get(2));
+            : directory.findImported(namespace, serviceName);
     if (cluster != null && !isLocalCluster(cluster)) {
       var exported = imported == null ? null : imported.inCluster(cluster);
       return exported == null
@@ -78,7 +82,7 @@ record GlobalDnsZone(DnsServiceLookup directory) {
           : answerInCluster(stable, exported, cluster, hostname);
     }
     return imported == null || !imported.service().merged().getLast().isRemote()
-        ? answerLocal(query, directory.find(path.get(1), path.get(2)), hostname)
+        ? answerLocal(query, directory.find(namespace, serviceName), hostname)
         : answerNearest(stable, imported);
   }
 

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
+
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
@@ -59,16 +59,6 @@ public final class DnsFixtures {
         0,
         ServiceSpec.TrafficDistribution.EVEN,
         new TreeSet<>(pods),
-        new ServiceSpec.Options(
-            new TreeMap<>(),
-            List.of(),
-            false,
-            false,
-            unready,
-            target,
-            true,
-            false,
-            ServiceExposure.NONE,
-            null));
+        serviceOptions().publishNotReady(unready).withExternalName(target).global().build());
   }
 }

@@ -115,13 +115,17 @@ public final class Selvedge {
     if (KubernetesOptions.isPlugin()) {
       return true;
     }
-    return !local
-        && args.length > 0
-        && !HOST_COMMANDS.contains(args[0])
-        && !extension.commands().names().contains(args[0])
-        && System.getenv("SELVEDGE_SOCKET") == null
-        && !Files.exists(NodeSettings.DEFAULT_FILE)
-        && !extension.labSelector().isRunning()
+    if (local
+        || args.length == 0
+        || HOST_COMMANDS.contains(args[0])
+        || extension.commands().names().contains(args[0])) {
+      return false;
+    }
+    boolean hasLocalNode =
+        System.getenv("SELVEDGE_SOCKET") != null
+            || Files.exists(NodeSettings.DEFAULT_FILE)
+            || extension.labSelector().isRunning();
+    return !hasLocalNode
         && (node
             || System.getenv("KUBECONFIG") != null
             || !new KubernetesOptions().files().isEmpty());

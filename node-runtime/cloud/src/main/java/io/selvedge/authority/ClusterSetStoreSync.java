@@ -229,10 +229,14 @@ final class ClusterSetStoreSync {
       var saved = member.profile();
       if (cluster == null
           || cluster.profile() == null
-          || !cluster.admission().root().equals(member.root())
-          || (saved != null
+          || !cluster.admission().root().equals(member.root())) {
+        continue;
+      }
+      boolean keepsSaved =
+          saved != null
               && (isCurrent(cluster, saved)
-                  || !StoredClusterSetRecordCheck.isReflected(saved, view)))) {
+                  || !StoredClusterSetRecordCheck.isReflected(saved, view));
+      if (keepsSaved) {
         continue;
       }
       for (var profile : records.profiles(cluster)) {

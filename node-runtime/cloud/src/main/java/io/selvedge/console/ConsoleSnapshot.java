@@ -191,9 +191,11 @@ final class ConsoleSnapshot {
     private @Nullable Instant contactLost;
     private @Nullable String partition;
 
-    NodeRowBuilder(FabricStatus.Node node, @Nullable Intent intent, Map<String, SiteTotalsCollector> sites) { this.node = node;
- var label = intent == null ? null : intent.labels(node.name()).get(Intent.NodeIntent.SITE);
- boolean hasSite = !node.site().equals(node.name()) || node.site().equals(label);
+    NodeRowBuilder(
+        FabricStatus.Node node, @Nullable Intent intent, Map<String, SiteTotalsCollector> sites) {
+      this.node = node;
+      var label = intent == null ? null : intent.labels(node.name()).get(Intent.NodeIntent.SITE);
+      boolean hasSite = !node.site().equals(node.name()) || node.site().equals(label);
       this.sums =
           sites.computeIfAbsent(
               hasSite ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
@@ -300,7 +302,9 @@ final class ConsoleSnapshot {
   ConsoleSnapshot(FabricStatus status, LiveFacts contact) {
     this.status = status;
     var sums = new HashMap<String, SiteTotalsCollector>();
-    status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, contact.intent(), sums)));
+    status
+        .nodes()
+        .forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, contact.intent(), sums)));
     for (var tunnel : status.tunnels()) {
       var a = draft(tunnel.low());
       var b = draft(tunnel.high());

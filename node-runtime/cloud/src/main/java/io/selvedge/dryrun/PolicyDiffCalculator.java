@@ -195,14 +195,14 @@ final class PolicyDiffCalculator {
 
   @SuppressWarnings("ReferenceEquality") // each group has one instance
   private static boolean isAffected(ComparedGroup client, ComparedGroup server) {
-    return (client.egress().changed()
+    boolean changed =
+        client.egress().changed()
             || server.ingress().changed()
             || client.relabelled()
-            || server.relabelled())
-        && !(client == server && client.group().single())
-        && (client.nodes().isEmpty()
-            || server.nodes().isEmpty()
-            || client.reachable().intersects(server.nodes()));
+            || server.relabelled();
+    boolean samePod = client == server && client.group().single();
+    boolean unplaced = client.nodes().isEmpty() || server.nodes().isEmpty();
+    return changed && !samePod && (unplaced || client.reachable().intersects(server.nodes()));
   }
 
   private void compare(ComparedGroup client, ComparedGroup server) {

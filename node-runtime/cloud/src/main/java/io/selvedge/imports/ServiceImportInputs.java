@@ -182,14 +182,11 @@ final class ServiceImportInputs {
     var known =
         routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(cluster))).toList();
     boolean down = exporter.isRemote() && !imported.reaches(cluster);
-    var path =
-        !exporter.isRemote()
-            ? ImportedGlobalService.Exporter.LOCAL
-            : down
-                ? ImportedGlobalService.Exporter.DOWN
-                : known.stream().anyMatch(each -> each.state() == RemoteClusterRoutes.State.DIRECT)
-                    ? "Direct"
-                    : "Relayed";
+    boolean direct =
+        known.stream().anyMatch(each -> each.state() == RemoteClusterRoutes.State.DIRECT);
+    var remotePath = direct ? "Direct" : "Relayed";
+    var workingPath = exporter.isRemote() ? remotePath : ImportedGlobalService.Exporter.LOCAL;
+    var path = down ? ImportedGlobalService.Exporter.DOWN : workingPath;
     long since = known.stream().mapToLong(RemoteClusterRoutes.Route::since).max().orElse(0);
     return new ImportedGlobalService.Exporter(
         cluster,

@@ -117,7 +117,11 @@ final class CommunityMemberSelector {
     var community = communityOf(name, selection, object);
     if (community != null && object instanceof OfNode node) {
       var members = selected.computeIfAbsent(community, _ -> new HashSet<>());
-      var _ = add ? members.add(node.node().name()) : members.remove(node.node().name());
+      if (add) {
+        members.add(node.node().name());
+      } else {
+        members.remove(node.node().name());
+      }
       selected.remove(community, Set.of());
       changed.add(community);
     }

@@ -141,10 +141,11 @@ final class IncrementalTopologyAssembly {
         before instanceof OfNode one
             && now instanceof OfNode other
             && one.settings().equals(other.settings());
-    return (hasSameSettings || !connectorKeys.contains(key))
-        && !changesWarning
-        && cloudSettings(before).equals(cloudSettings(now))
-        && !isContested(before)
+    boolean changesConnector = !hasSameSettings && connectorKeys.contains(key);
+    if (changesConnector || changesWarning || !cloudSettings(before).equals(cloudSettings(now))) {
+      return false;
+    }
+    return !isContested(before)
         && !isContested(now)
         && !hasConflict(before, now, good.ofKind(IntentObjectKind.NODE))
         && !changesExternalAddress(before, now, good);

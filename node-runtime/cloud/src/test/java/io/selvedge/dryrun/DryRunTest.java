@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
@@ -63,9 +64,7 @@ class DryRunTest {
   private static final NetworkPolicy.Peer WEB = new NetworkPolicy.Peer.PodSelectorPeer(app("web"));
   private static final SortedMap<String, SortedMap<String, String>> SHOP =
       new TreeMap<>(Map.of("shop", new TreeMap<>()));
-  private static final HostNetworkSettings HOST =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+  private static final HostNetworkSettings HOST = hostSettings().build();
 
   private final RecordSigner root = signer();
   private final RecordSigner signer = signer();

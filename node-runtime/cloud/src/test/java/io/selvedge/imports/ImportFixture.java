@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
@@ -21,7 +22,6 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceExportSettings;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics;
@@ -172,17 +172,7 @@ public final class ImportFixture {
                     "till-0",
                     cluster.pods(node).address(7),
                     ServiceSpec.PodAttributes.DEFAULT))),
-        new ServiceSpec.Options(
-            new TreeMap<>(),
-            List.of(),
-            false,
-            false,
-            false,
-            "",
-            true,
-            false,
-            ServiceExposure.NONE,
-            null));
+        serviceOptions().global().build());
   }
 
   /** Returns an IPv4 Service with a ServiceExport, which has the given age and labels. */

@@ -4,6 +4,7 @@ package io.selvedge.imports;
 
 import static io.selvedge.imports.ImportFixture.TILL;
 import static io.selvedge.imports.ImportFixture.till;
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
@@ -15,7 +16,6 @@ import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.plan.service.GlobalServiceFixture;
@@ -262,18 +262,7 @@ class ImportPlannerTest {
         .extracting(Problem::reason)
         .isEqualTo("NamespaceNotPermitted");
 
-    var alias =
-        new ServiceSpec.Options(
-            new TreeMap<>(),
-            List.of(),
-            false,
-            false,
-            false,
-            "example.org",
-            true,
-            false,
-            ServiceExposure.NONE,
-            null);
+    var alias = serviceOptions().withExternalName("example.org").global().build();
     fixture.declare(
         new ServiceSpec(
             "shop", "till", List.of(), own.ports(), 0, own.distribution(), new TreeSet<>(), alias));

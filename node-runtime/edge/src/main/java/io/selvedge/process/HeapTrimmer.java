@@ -83,21 +83,26 @@ public final class HeapTrimmer {
     long grown = size - sizeAfterGc;
     boolean calm = size - sizeAtLastCheck < LARGE_GROWTH_MIN / 2;
     sizeAtLastCheck = size;
-    long threshold =
-        small
-            ? Math.max(GROWTH_MIN, sizeAfterGc / 8)
-            : new HeapUsage(size, limitBytes).isNearlyFull()
-                ? limitBytes / 10
-                : calm
-                    ? Math.max(LARGE_GROWTH_MIN, sizeAfterGc / 2)
-                    : Math.max(BUSY_GROWTH_MIN, sizeAfterGc);
+
     // A heap that was nearly full cannot grow much, and its warning must end with the cause.
     boolean recheck =
         calls % RECHECK_EVERY == 0 && new HeapUsage(sizeAfterGc, limitBytes).isNearlyFull();
-    if (grown > threshold || recheck) {
+    if (grown > allowedGrowth(size, calm) || recheck) {
       collect.run();
       sizeAfterGc = heapBytes.getAsLong();
       sizeAtLastCheck = sizeAfterGc;
     }
+  }
+
+  private long allowedGrowth(long size, boolean calm) {
+    if (small) {
+      return Math.max(GROWTH_MIN, sizeAfterGc / 8);
+    }
+    if (new HeapUsage(size, limitBytes).isNearlyFull()) {
+      return limitBytes / 10;
+    }
+    return calm
+        ? Math.max(LARGE_GROWTH_MIN, sizeAfterGc / 2)
+        : Math.max(BUSY_GROWTH_MIN, sizeAfterGc);
   }
 }

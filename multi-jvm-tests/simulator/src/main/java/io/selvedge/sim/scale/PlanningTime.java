@@ -4,13 +4,13 @@ package io.selvedge.sim.scale;
 
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -28,9 +28,7 @@ import java.util.function.IntFunction;
  *     changed
  */
 record PlanningTime(double viewMillis, double fullMillis, double incrementalMillis) {
-  private static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+
   private static final int WARM_UP_ROUNDS = 200;
   private static final int ROUNDS = 101;
 
@@ -62,7 +60,7 @@ record PlanningTime(double viewMillis, double fullMillis, double incrementalMill
     var state = new PlannerState(self, view);
     return new PlanningTime(
         medianMillis(_ -> View.of(statements, corpus.root())),
-        medianMillis(_ -> Planner.plan(self, view, DEFAULTS)),
+        medianMillis(_ -> Planner.plan(self, view, SimulatedFabric.DEFAULTS)),
         medianMillis(round -> state.change(changes.get(round % 2))));
   }
 
@@ -75,7 +73,7 @@ record PlanningTime(double viewMillis, double fullMillis, double incrementalMill
     private View view;
 
     PlannerState(Subject self, View view) {
-      this.plan = new IncrementalPlanner(self, DEFAULTS);
+      this.plan = new IncrementalPlanner(self, SimulatedFabric.DEFAULTS);
       this.view = view;
       plan.next(view);
     }

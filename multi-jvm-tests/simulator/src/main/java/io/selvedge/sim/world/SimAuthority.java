@@ -184,7 +184,11 @@ public final class SimAuthority {
   }
 
   void drain(int connector, boolean drain) {
-    var _ = drain ? drained.add(connector) : drained.remove(connector);
+    if (drain) {
+      drained.add(connector);
+    } else {
+      drained.remove(connector);
+    }
     add(connector);
   }
 

@@ -31,9 +31,19 @@ import java.util.function.Supplier;
  * each cluster. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
-  static final HostNetworkSettings DEFAULTS =
+  public static final HostNetworkSettings DEFAULTS =
       new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, List.of());
+          HostNetworkSettings.RELAY_DEVICE,
+          HostNetworkSettings.DIRECT_DEVICE,
+          "selvedge0",
+          "cni0",
+          /* controlPort= */ 7946,
+          /* gatewayPort= */ 7948,
+          /* clusterPort= */ 2551,
+          /* apiPort= */ 0,
+          /* ipv6= */ true,
+          /* inCloud= */ false,
+          /* nameServers= */ List.of());
 
   /** The UDP port for LAN announcements. */
   private static final int LAN_PORT = 7947;

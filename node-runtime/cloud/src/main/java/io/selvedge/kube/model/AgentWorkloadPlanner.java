@@ -298,14 +298,17 @@ final class AgentWorkloadPlanner {
    */
   private boolean isManaged(AgentPod pod) {
     var node = facts.nodes().get(pod.node());
-    return node != null
-        && !isObsolete(pod)
-        && (pod.component().equals(PodTemplates.EDGE)
-            ? node.edge()
-            : !node.edge()
-                && (pod.isCloudPod()
-                    ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
-                    : templates.containsKey(pod.component())));
+    if (node == null || isObsolete(pod)) {
+      return false;
+    }
+    if (pod.component().equals(PodTemplates.EDGE)) {
+      return node.edge();
+    }
+    boolean hasTemplate =
+        pod.isCloudPod()
+            ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
+            : templates.containsKey(pod.component());
+    return !node.edge() && hasTemplate;
   }
 
   /**

@@ -100,7 +100,9 @@ final class StatusDebouncer {
 
     void recordWrite(boolean charged, Instant now) {
       lastWrite = now;
-      var _ = charged && writes.tryTakeWhole(now);
+      if (charged) {
+        writes.tryTakeWhole(now);
+      }
     }
 
     boolean isDue(ConditionType type, StatusCondition condition, Instant now) {

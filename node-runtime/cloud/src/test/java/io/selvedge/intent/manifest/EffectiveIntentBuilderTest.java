@@ -565,20 +565,20 @@ class EffectiveIntentBuilderTest {
   }
 
   @Test
-void treatsEmptySiteLabelAsMissing() throws IOException {
-  select("splitBy: selvedge.io/site");
-  for (var node : List.of("node1", "node2")) {
-    replace(node + ".yaml", "labels: { ", "labels: { selvedge.io/site: '', ");
+  void treatsEmptySiteLabelAsMissing() throws IOException {
+    select("splitBy: selvedge.io/site");
+    for (var node : List.of("node1", "node2")) {
+      replace(node + ".yaml", "labels: { ", "labels: { selvedge.io/site: '', ");
+    }
+
+    assertThat(communities()).isEqualTo("{line=[]}");
+    assertThat(intent().nodes().values())
+        .extracting(Intent.NodeIntent::site)
+        .containsExactly("node0", "node1", "node2");
+    assertThat(errors).isEmpty();
   }
 
-  assertThat(communities()).isEqualTo("{line=[]}");
-  assertThat(intent().nodes().values())
-      .extracting(Intent.NodeIntent::site)
-      .containsExactly("node0", "node1", "node2");
-  assertThat(errors).isEmpty();
-}
-
-/** An edge can make its own Node invalid, and must not keep its access that way. */
+  /** An edge can make its own Node invalid, and must not keep its access that way. */
   @Test
   void relabellingAppliesToAnInvalidNode() throws IOException {
     select("nodeSelector: { matchExpressions: [{ key: stolen, operator: DoesNotExist }] }");

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -13,13 +14,11 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.UnknownReadinessNodeIndex;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TrafficDistribution;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -104,17 +103,7 @@ class ServiceIntentTest {
                 60,
                 TrafficDistribution.EVEN,
                 new TreeSet<>(),
-                new ServiceSpec.Options(
-                    new TreeMap<>(Map.of("app", "till")),
-                    List.of(),
-                    false,
-                    false,
-                    false,
-                    "",
-                    false,
-                    false,
-                    ServiceExposure.NONE,
-                    null)));
+                serviceOptions().selecting("till").build()));
     assertThat(service.podsByNode()).containsOnlyKeys("", "node1", "node2");
     assertThat(pods(service))
         .extracting(

@@ -50,11 +50,12 @@ record CniPluginInstaller(@Nullable Path binDir, Path ipamDir, @Nullable Path so
    * host-local, and must be writable unless it already contains the scripts.
    */
   boolean areUsed() throws IOException {
-    return binDir != null
-        && (Files.isExecutable(binDir.resolve(HOST_LOCAL)) || source != null)
-        && (Files.isWritable(binDir)
-            || (source != null && Files.notExists(binDir))
-            || (isCurrent(binDir, IPAM) && isCurrent(binDir, POLICY)));
+    if (binDir == null) {
+      return false;
+    }
+    boolean hasHostLocal = source != null || Files.isExecutable(binDir.resolve(HOST_LOCAL));
+    boolean writable = Files.isWritable(binDir) || (source != null && Files.notExists(binDir));
+    return hasHostLocal && (writable || (isCurrent(binDir, IPAM) && isCurrent(binDir, POLICY)));
   }
 
   /** Returns whether the scripts are installed with the expected content, or are not used. */

@@ -22,6 +22,9 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
   private static final int FLAGS = 3;
   private static final int KEY_END = 10;
   private static final int INTERVAL_END = 1;
+  private static final int DATA_VALUE = 1;
+  private static final int DATA_VERDICT = 2;
+  private static final int VERDICT_CHAIN = 2;
 
   /** The meaning of an element's value. */
   public enum ValueKind {
@@ -127,20 +130,20 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
 
   /** Decodes an element. The end of an interval is separate until {@link #joinIntervals}. */
   static NftElement read(NetlinkMessage element) {
-    var key = Bytes.of(element.get(KEY).get(1).bytes());
+    var key = Bytes.of(element.get(KEY).get(DATA_VALUE).bytes());
     if (element.get(FLAGS).number() == INTERVAL_END) {
       return new NftElement(key, ValueKind.INTERVAL_END, key);
     }
-    var last = element.get(KEY_END).get(1).bytes();
+    var last = element.get(KEY_END).get(DATA_VALUE).bytes();
     if (last.length > 0) {
       return new NftElement(key, ValueKind.LAST_KEY, Bytes.of(last));
     }
     var data = element.get(DATA);
-    var chain = data.get(2).get(2).text();
+    var chain = data.get(DATA_VERDICT).get(VERDICT_CHAIN).text();
     if (!chain.isEmpty()) {
       return jump(key, chain);
     }
-    var value = Bytes.of(data.get(1).bytes());
+    var value = Bytes.of(data.get(DATA_VALUE).bytes());
     return new NftElement(key, value.size() > 0 ? ValueKind.DATA : ValueKind.NONE, value);
   }
 

@@ -41,6 +41,29 @@ public final class Nftables implements AutoCloseable {
   private static final int GET_ELEMENTS = 13;
   private static final int GET_OBJECT = 19;
   private static final int RESET_OBJECT = 21;
+  // The attributes, as in linux/netfilter/nf_tables.h without the prefix NFTA_.
+  private static final int TABLE = 1;
+  private static final int TABLE_FLAGS = 2;
+  private static final int CHAIN_NAME = 3;
+  private static final int CHAIN_HOOK = 4;
+  private static final int CHAIN_POLICY = 5;
+  private static final int RULE_CHAIN = 2;
+  private static final int RULE_HANDLE = 3;
+  private static final int RULE_EXPRESSIONS = 4;
+  private static final int RULE_USERDATA = 7;
+  private static final int SET_NAME = 2;
+  private static final int SET_FLAGS = 3;
+  private static final int LIST_ELEMENTS = 3;
+  private static final int ELEM_EXPIRATION = 5;
+  private static final int ELEM_EXPR = 7;
+  private static final int EXPR_NAME = 1;
+  private static final int EXPR_DATA = 2;
+  private static final int OBJ_NAME = 2;
+  private static final int OBJ_TYPE = 3;
+  private static final int OBJ_DATA = 4;
+  private static final int COUNTER_BYTES = 1;
+  private static final int COUNTER_PACKETS = 2;
+
   private static final int COUNTER = 1;
   private static final int QUOTA = 2;
 
@@ -101,7 +124,7 @@ public final class Nftables implements AutoCloseable {
   }
 
   private @Nullable InstalledNftTable readLocked(NftTableName table) throws IOException {
-    var flags = dump(table, GET_TABLE, each -> each.get(2).number());
+    var flags = dump(table, GET_TABLE, each -> each.get(TABLE_FLAGS).number());
     if (flags.isEmpty()) {
       return null;
     }
@@ -112,8 +135,8 @@ public final class Nftables implements AutoCloseable {
             GET_RULE,
             each ->
                 Map.entry(
-                    each.get(2).text(),
-                    new InstalledRule(comment(each.get(7).bytes()), hash(each))))) {
+                    each.get(RULE_CHAIN).text(),
+                    new InstalledRule(comment(each.get(RULE_USERDATA).bytes()), hash(each))))) {
       rules.computeIfAbsent(rule.getKey(), _ -> new ArrayList<>()).add(rule.getValue());
     }
     var chains = new HashMap<String, InstalledChain>();
@@ -121,9 +144,10 @@ public final class Nftables implements AutoCloseable {
             table,
             GET_CHAIN,
             each -> {
-              var name = each.get(3).text();
-              boolean base = each.get(4).bytes().length > 0;
-              boolean drops = base && each.get(5).number() != NftTransaction.ACCEPT;
+              var name = each.get(CHAIN_NAME).text();
+              var hook = each.get(CHAIN_HOOK).bytes();
+              boolean base = hook.length > 0;
+              boolean drops = base && each.get(CHAIN_POLICY).number() != NftTransaction.ACCEPT;
               var own = rules.getOrDefault(name, List.of());
               return Map.entry(
                   name,
@@ -131,7 +155,7 @@ public final class Nftables implements AutoCloseable {
                       base,
                       drops,
                       own.stream().map(InstalledRule::comment).toList(),
-                      Objects.hash(own, Arrays.hashCode(each.get(4).bytes()))));
+                      Objects.hash(own, Arrays.hashCode(hook))));
             })
         .forEach(chain -> chains.put(chain.getKey(), chain.getValue()));
     var first = FIRST_READ.computeIfAbsent(key(table), _ -> new HashMap<>());
@@ -146,14 +170,17 @@ public final class Nftables implements AutoCloseable {
       }
     });
     var objects = new HashMap<String, String>();
-    dump(table, GET_SET, each -> Map.entry(each.get(2).text(), each.get(3).number())).stream()
+    dump(table, GET_SET, each -> Map.entry(each.get(SET_NAME).text(), each.get(SET_FLAGS).number()))
+        .stream()
         .filter(set -> (set.getValue() & ANONYMOUS) == 0)
         .forEach(set -> objects.put(set.getKey(), (set.getValue() & MAP) == 0 ? "set" : "map"));
     dump(
             table,
             GET_OBJECT,
             each ->
-                Map.entry(each.get(2).text(), each.get(3).number() == QUOTA ? "quota" : "counter"))
+                Map.entry(
+                    each.get(OBJ_NAME).text(),
+                    each.get(OBJ_TYPE).number() == QUOTA ? "quota" : "counter"))
         .forEach(object -> objects.put(object.getKey(), object.getValue()));
     return new InstalledNftTable((flags.getFirst() & 1) != 0, objects, chains, edited);
   }
@@ -240,23 +267,26 @@ public final class Nftables implements AutoCloseable {
   public Map<NftElement, NftCounter> elementCounters(NftTableName table, String set)
       throws IOException {
     var counters = new HashMap<NftElement, NftCounter>();
-    dumpElements(table, set, each -> Map.entry(NftElement.read(each), counter(each.get(7).get(2))))
+    dumpElements(
+            table,
+            set,
+            each -> Map.entry(NftElement.read(each), counter(each.get(ELEM_EXPR).get(EXPR_DATA))))
         .forEach(entry -> counters.put(entry.getKey(), entry.getValue()));
     return counters;
   }
 
   /** Returns the remaining time of each element of a set with timeouts. */
   public List<Duration> expirations(NftTableName table, String set) throws IOException {
-    return dumpElements(table, set, each -> Duration.ofMillis(number(each.get(5))));
+    return dumpElements(table, set, each -> Duration.ofMillis(number(each.get(ELEM_EXPIRATION))));
   }
 
   /** Returns the named counters of a table. A missing table has none. */
   public Map<String, NftCounter> counters(NftTableName table) throws IOException {
     var counters = new TreeMap<String, NftCounter>();
     dump(
-            request(table, GET_OBJECT).number(3, COUNTER),
+            request(table, GET_OBJECT).number(OBJ_TYPE, COUNTER),
             table,
-            each -> List.of(Map.entry(each.get(2).text(), counter(each.get(4)))))
+            each -> List.of(Map.entry(each.get(OBJ_NAME).text(), counter(each.get(OBJ_DATA)))))
         .forEach(entry -> counters.put(entry.getKey(), entry.getValue()));
     return counters;
   }
@@ -266,8 +296,8 @@ public final class Nftables implements AutoCloseable {
     netlink.execute(
         table
             .message(new NetlinkRequest(), RESET_OBJECT, NetlinkRequest.ACK)
-            .text(2, quota)
-            .number(3, QUOTA),
+            .text(OBJ_NAME, quota)
+            .number(OBJ_TYPE, QUOTA),
         _ -> {});
   }
 
@@ -293,9 +323,9 @@ public final class Nftables implements AutoCloseable {
 
   /** Hashes the handle and the expressions of a rule, without the values that packets change. */
   private static int hash(NetlinkMessage rule) {
-    int hash = Arrays.hashCode(rule.get(3).bytes());
-    for (var expression : rule.get(4).attributes()) {
-      if (!List.of("counter", "quota").contains(expression.get(1).text())) {
+    int hash = Arrays.hashCode(rule.get(RULE_HANDLE).bytes());
+    for (var expression : rule.get(RULE_EXPRESSIONS).attributes()) {
+      if (!List.of("counter", "quota").contains(expression.get(EXPR_NAME).text())) {
         hash = 31 * hash + Arrays.hashCode(expression.bytes());
       }
     }
@@ -305,9 +335,9 @@ public final class Nftables implements AutoCloseable {
   private <T> List<T> dumpElements(
       NftTableName table, String set, Function<NetlinkMessage, T> decode) throws IOException {
     return dump(
-        request(table, GET_ELEMENTS).text(2, set),
+        request(table, GET_ELEMENTS).text(SET_NAME, set),
         table,
-        reply -> reply.get(3).attributes().stream().map(decode).toList());
+        reply -> reply.get(LIST_ELEMENTS).attributes().stream().map(decode).toList());
   }
 
   private <T> List<T> dump(NftTableName table, int type, Function<NetlinkMessage, T> decode)
@@ -325,7 +355,7 @@ public final class Nftables implements AutoCloseable {
             request,
             reply -> {
               // The kernel does not filter every type of object by table.
-              if (reply.get(1).text().equals(table.shortName())) {
+              if (reply.get(TABLE).text().equals(table.shortName())) {
                 all.addAll(decode.apply(reply));
               }
             });
@@ -348,7 +378,7 @@ public final class Nftables implements AutoCloseable {
   }
 
   private static NftCounter counter(NetlinkMessage values) {
-    return new NftCounter(number(values.get(2)), number(values.get(1)));
+    return new NftCounter(number(values.get(COUNTER_PACKETS)), number(values.get(COUNTER_BYTES)));
   }
 
   private static long number(NetlinkMessage attribute) {

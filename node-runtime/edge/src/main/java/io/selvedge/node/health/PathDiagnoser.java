@@ -317,7 +317,7 @@ final class PathDiagnoser {
                 .formatted(out.device()),
             "run 'ip rule' and 'ip route get %s' to find it".formatted(probeTarget.target()));
       }
-      if (problem.unreachable().peer().alternates().endToEnd() != null
+      if (problem.unreachable().peer().relayed().endToEnd() != null
           && HostNetworkSettings.RELAY_DEVICE.equals(out.device())
           && (out.dropped() == null || out.dropped().isManaged())) {
         return new Fault(

@@ -336,14 +336,17 @@ public final class UplinkController implements AutoCloseable {
               .map(Uplink::address)
               .findFirst()
               .orElse(null);
-      var waiting =
-          states.stream().anyMatch(each -> each.use() == Status.ACTIVE)
-              ? Status.STANDBY
-              : Status.FAILING;
-      var use =
-          active
-              ? Status.ACTIVE
-              : isExhausted(device) ? Status.EXHAUSTED : address == null ? Status.DOWN : waiting;
+      Status use;
+      if (active) {
+        use = Status.ACTIVE;
+      } else if (isExhausted(device)) {
+        use = Status.EXHAUSTED;
+      } else if (address == null) {
+        use = Status.DOWN;
+      } else {
+        boolean otherIsActive = states.stream().anyMatch(each -> each.use() == Status.ACTIVE);
+        use = otherIsActive ? Status.STANDBY : Status.FAILING;
+      }
       var meter = meters.get(device);
       states.add(
           new UplinkInterfaceState(

@@ -46,7 +46,7 @@ class PeerFaultDiagnosisCacheTest {
             null,
             List.of(),
             new PlanReason("a test", List.of()),
-            TunnelFallbackOptions.NONE);
+            TunnelFallbackOptions.Relayed.NONE);
     return new UnreachablePeer(
         plan,
         kind,

@@ -2,18 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PlanningFaultReporterTest {
-  private static final HostNetworkSettings WITHOUT_IPV6 =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false, List.of());
+  private static final HostNetworkSettings WITHOUT_IPV6 = hostSettings().withoutIpv6().build();
 
   @Test
   void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
+import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
+
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgeAccess;
@@ -44,9 +46,7 @@ import java.util.stream.IntStream;
  * nodes can exchange real datagrams.
  */
 public final class SmallFabric {
-  public static final HostNetworkSettings DEFAULTS =
-      new HostNetworkSettings(
-          "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 2552, true, false, List.of());
+  public static final HostNetworkSettings DEFAULTS = hostSettings().withApiPort(2552).build();
 
   private static final SecureRandom RANDOM = new SecureRandom();
 

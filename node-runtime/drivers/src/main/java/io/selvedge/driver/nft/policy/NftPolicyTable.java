@@ -247,8 +247,8 @@ public final class NftPolicyTable implements PolicyTable {
           nftables.netlink(),
           (original, reply) ->
               Stream.of(original, reply)
-                  .flatMap(tuple -> tuple.get(1).attributes().stream())
-                  .anyMatch(address -> keys.contains(Bytes.of(address.bytes()))));
+                  .flatMap(tuple -> Stream.of(tuple.source(), tuple.destination()))
+                  .anyMatch(address -> keys.contains(Bytes.of(address))));
     }
   }
 

@@ -5,7 +5,6 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Conntrack;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.nft.NftElement;
 import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Bytes;
@@ -191,24 +190,16 @@ final class StaleFlowFinder {
     return Conntrack.delete(
         netlink,
         (original, reply) ->
-            original.get(2).get(1).number() == Protocol.UDP.number()
-                && isStale(original, reply, local));
+            original.protocol() == Protocol.UDP.number() && isStale(original, reply, local));
   }
 
-  /**
-   * Returns whether a UDP conntrack entry is stale. Each conntrack tuple contains the source and
-   * destination addresses, followed by the protocol with the ports in the same order.
-   */
-  private boolean isStale(NetlinkMessage original, NetlinkMessage reply, Set<IpAddress> local) {
-    var to = IpAddress.of(original.get(1).attributes().getLast().bytes());
-    var entry = entry(to, Protocol.UDP.number(), original.get(2).get(3).number());
+  private boolean isStale(Conntrack.Tuple original, Conntrack.Tuple reply, Set<IpAddress> local) {
+    var to = IpAddress.of(original.destination());
+    var entry = entry(to, Protocol.UDP.number(), original.destinationPort());
     if (entry == null || (entry.kind() == Kind.NODE_PORT && !local.contains(to))) {
       return false;
     }
-    var backend =
-        new Backend(
-            IpAddress.of(reply.get(1).attributes().getFirst().bytes()),
-            reply.get(2).get(2).number());
+    var backend = new Backend(IpAddress.of(reply.source()), reply.sourcePort());
     if (entry.port() == FabricDns.PORT
         && (!backend.address().isRoutable() || backend.port() == DnsFallbackPlan.PORT)) {
       // The DNS rules, not a Service, sent this query to the local or the fallback server.
