@@ -102,6 +102,10 @@ public record Plan(
     return withPeers(peers.withAll(clusterPaths.edges()));
   }
 
+  public Stream<PeerPlan> peersOf(PeerPlan.IkeDaemon daemon) {
+ return peers.values().stream().filter(peer -> peer.daemon() == daemon);
+}
+
   /**
    * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.
    */

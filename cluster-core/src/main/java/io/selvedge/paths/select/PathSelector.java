@@ -399,7 +399,7 @@ public final class PathSelector {
    */
   public boolean mayChangePath(Plan plan, IpAddress answering, long now) {
     var direct =
-        plan.peers().values().stream().filter(peer -> peer.daemon() == IkeDaemon.DIRECT).toList();
+        plan.peersOf(IkeDaemon.DIRECT).toList();
     return direct.stream().anyMatch(peer -> peer.address().equals(answering))
         ? direct.stream()
             .filter(peer -> peer.address().equals(answering))
@@ -511,8 +511,7 @@ public final class PathSelector {
   }
 
   private boolean isDownWhileRelayResponds(Plan plan, PeerPlan direct, long now) {
-    return plan.peers().values().stream()
-        .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
+    return plan.peersOf(IkeDaemon.RELAY)
         .anyMatch(relay -> probes.isUnresponsive(direct.address(), relay.address(), now));
   }
 

@@ -55,8 +55,7 @@ final class RelaySelector {
       handover.step(plan, observed, now, actions);
     } else {
       var all =
-          plan.peers().values().stream()
-              .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
+          plan.peersOf(IkeDaemon.RELAY)
               .map(PeerPlan::peer)
               .toList();
       connectors =
@@ -107,8 +106,7 @@ final class RelaySelector {
    */
   static boolean isConnector(Plan plan) {
     return plan.isForwarding()
-        || plan.peers().values().stream()
-            .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
+        || plan.peersOf(IkeDaemon.RELAY)
             .map(PeerPlan::connection)
             .anyMatch(connection -> connection != null && !connection.initiator());
   }

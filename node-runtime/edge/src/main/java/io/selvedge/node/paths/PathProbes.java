@@ -151,10 +151,7 @@ final class PathProbes implements AutoCloseable {
         .forEach(this::sendIkeProbes);
     ikeProbeTargets.keySet().retainAll(decision.ikeProbeTargets());
     directPaths =
-        current.peers().values().stream()
-            .filter(peer ->
-                peer.daemon() == IkeDaemon.DIRECT
-                    && !peer.isRemoteEdge()
+        current.peersOf(IkeDaemon.DIRECT).filter(peer -> !peer.isRemoteEdge()
                     && logic.usesDirectPath(peer))
             .map(PeerPlan::address)
             .collect(Collectors.toSet());
@@ -269,8 +266,7 @@ final class PathProbes implements AutoCloseable {
   }
 
   private static SortedSet<IpAddress> addresses(Plan plan, IkeDaemon daemon) {
-    return plan.peers().values().stream()
-        .filter(peer -> peer.daemon() == daemon && !peer.isRemoteEdge())
+    return plan.peersOf(daemon).filter(peer -> !peer.isRemoteEdge())
         .map(PeerPlan::address)
         .collect(Collectors.toCollection(TreeSet::new));
   }

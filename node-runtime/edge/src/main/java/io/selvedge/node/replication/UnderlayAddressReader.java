@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
+import java.util.stream.Stream;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes.Router;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -39,7 +41,7 @@ public final class UnderlayAddressReader {
    */
   private static final Path ROUTES = Path.of("/proc/net/route");
 
-  private static final String NONE = "00000000";
+  
 
   private static final int DESTINATION = 1;
   private static final int GATEWAY = 2;
@@ -55,11 +57,8 @@ public final class UnderlayAddressReader {
   private static final int FLAGS = 8;
   private static final int DEVICE = 9;
 
-  /** The flags RTF_REJECT and RTF_LOCAL from linux/ipv6_route.h. */
-  private static final int REJECT_OR_LOCAL = 0x0200 | 0x80000000;
-
-  /** The flag RTF_ANYCAST from linux/ipv6_route.h. */
-  private static final int ANYCAST = 0x00100000;
+  /** The flags RTF_REJECT, RTF_LOCAL and RTF_ANYCAST from linux/ipv6_route.h. */
+private static final int NOT_FORWARDING = 0x0200 | 0x80000000 | 0x00100000;
 
   private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
   private static final int ADDRESS_FLAGS = 4;
@@ -85,23 +84,15 @@ public final class UnderlayAddressReader {
    * a VPN. Single-address prefixes are excluded.
    */
   public UnderlayPrefixesAndRoutes prefixes() throws IOException {
-    var routes = Files.readAllLines(ROUTES);
-    var routesOfIpv6 = routesOfIpv6();
-    var prefixes = onLink(routes, managedDevices);
-    prefixes.addAll(onLinkOfIpv6(routesOfIpv6, managedDevices));
-    for (var device : NetworkInterface.networkInterfaces().toList()) {
-      if (device.isUp() && !device.isLoopback() && !managedDevices.contains(device.getName())) {
-        for (var each : device.getInterfaceAddresses()) {
-          var address = IpAddress.of(each.getAddress().getAddress());
-          int length = each.getNetworkPrefixLength();
-          if (address.isRoutable() && length < address.bits()) {
-            prefixes.add(Cidr.of(address, length));
-          }
-        }
-      }
-    }
-    var routers = new TreeMap<>(hostRoutes(routes, routesOfIpv6, managedDevices));
-    routers.putAll(routers(routes, routesOfIpv6));
+    var routes = routes();
+var prefixes = onLink(routes, managedDevices);
+for (var device : devices()) { for (var each : device.getInterfaceAddresses()) {
+ var address = IpAddress.of(each.getAddress().getAddress());
+ int length = each.getNetworkPrefixLength();
+ if (address.isRoutable() && length < address.bits()) { prefixes.add(Cidr.of(address, length)); } } }
+var routers = new TreeMap<>(hostRoutes(routes, managedDevices));
+// Of several routes to a prefix, the kernel lists the best one first.
+for (var route : routes.reversed()) { if (route.router() != null && !route.isDefault()) { routers.put(route.to(), new Router(route.router(), route.device())); } }
     return new UnderlayPrefixesAndRoutes(prefixes, routers);
   }
 
@@ -112,7 +103,8 @@ public final class UnderlayAddressReader {
   public List<Uplink> uplinks() throws IOException {
     var uplinks = new ArrayList<Uplink>();
     var unstableAddresses = unstableAddresses();
-    for (var route : defaults(Files.readAllLines(ROUTES), routesOfIpv6())) {
+    var defaults = routes().stream().filter(KernelRoute::isDefault).sorted(Comparator.comparing((KernelRoute route) -> route.to().isV6()).thenComparingLong(KernelRoute::metric));
+for (var route : defaults.toList()) {
       var device =
           managedDevices.contains(route.device())
               ? null
@@ -123,7 +115,7 @@ public final class UnderlayAddressReader {
             .inetAddresses()
             .map(inet -> IpAddress.of(inet.getAddress()))
             .filter(address ->
-                address.isV6() == route.v6()
+                address.isV6() == route.to().isV6()
                     && address.isRoutable()
                     && !unstableAddresses.contains(address))
             .min(
@@ -149,161 +141,65 @@ public final class UnderlayAddressReader {
             .collect(Collectors.toSet());
   }
 
-  record DefaultRoute(boolean v6, long metric, String device, @Nullable IpAddress router) {}
+  /** A route of the host. The router is null if the prefix is on the link. */
+record KernelRoute(Cidr to, String device, @Nullable IpAddress router, long metric) {
+ boolean isDefault() { return to.length() == 0; }
 
-  static List<DefaultRoute> defaults(List<String> routes, List<String> routesOfIpv6) {
-    var all = new ArrayList<DefaultRoute>();
-    for (var line : routes) {
-      var field = line.split("\t", -1);
-      if (field.length > MASK && field[MASK].equals(NONE) && !field[0].equals("*")) {
-        all.add(
-            new DefaultRoute(
-                false,
-                Long.parseLong(field[METRIC]),
-                field[0],
-                field[GATEWAY].equals(NONE) ? null : address(field[GATEWAY])));
-      }
-    }
-    for (var line : routesOfIpv6) {
-      var field = line.split(" +", -1);
-      if (field.length > DEVICE
-          && field[PREFIX_LENGTH].equals("00")
-          && !isUplinkRoute(field)
-          && (Integer.parseUnsignedInt(field[FLAGS], 16) & REJECT_OR_LOCAL) == 0) {
-        all.add(
-            new DefaultRoute(
-                true,
-                Long.parseLong(field[METRIC_IPV6], 16),
-                field[DEVICE],
-                field[NEXT_HOP].matches("0+") ? null : addressOfIpv6(field[NEXT_HOP])));
-      }
-    }
+ boolean isHostRoute() { return to.length() == to.base().bits(); }
+}
 
-    all.sort(Comparator.comparing(DefaultRoute::v6).thenComparingLong(DefaultRoute::metric));
-    return all;
-  }
+private static List<KernelRoute> routes() throws IOException {
+ return parse(Files.readAllLines(ROUTES), Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of());
+}
 
-  private static List<String> routesOfIpv6() throws IOException {
-    return Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of();
-  }
+/** Parses the routes that forward packets, except for Selvedge's own uplink routes. */
+static List<KernelRoute> parse(List<String> ipv4, List<String> ipv6) {
+ var routes = new ArrayList<KernelRoute>();
+ for (var line : ipv4) {
+  var field = line.split("\t", -1);
+  if (field.length > MASK && !field[0].equals("Iface") && !field[0].equals("*")) {
+   int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
+   var router = field[GATEWAY].matches("0+") ? null : address(field[GATEWAY]);
+   routes.add(new KernelRoute(Cidr.of(address(field[DESTINATION]), length), field[0], router, Long.parseLong(field[METRIC])));
+  } }
+ for (var line : ipv6) {
+  var field = line.split(" +", -1);
+  if (field.length > DEVICE && (Integer.parseUnsignedInt(field[FLAGS], 16) & NOT_FORWARDING) == 0) {
+   var to = Cidr.of(addressOfIpv6(field[0]), Integer.parseInt(field[PREFIX_LENGTH], 16));
+   var router = field[NEXT_HOP].matches("0+") ? null : addressOfIpv6(field[NEXT_HOP]);
+   long metric = Long.parseLong(field[METRIC_IPV6], 16);
+   if (metric != HostNetworkSettings.UPLINK_METRIC) { routes.add(new KernelRoute(to, field[DEVICE], router, metric)); }
+  } }
+ return routes;
+}
 
-  /**
-   * Returns the gateway for each routed prefix except the default routes. Of several routes to a
-   * prefix the first is used, because the kernel lists the best route first.
-   */
-  static SortedMap<Cidr, UnderlayPrefixesAndRoutes.Router> routers(
-      List<String> routes, List<String> routesOfIpv6) {
-    var routers = new TreeMap<Cidr, UnderlayPrefixesAndRoutes.Router>();
-    for (var line : routes.subList(1, routes.size())) {
-      var field = line.split("\t", -1);
-      if (field.length > MASK && !field[GATEWAY].equals(NONE)) {
-        int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
-        routers.putIfAbsent(
-            Cidr.of(address(field[DESTINATION]), length),
-            new UnderlayPrefixesAndRoutes.Router(address(field[GATEWAY]), field[0]));
-      }
-    }
-    for (var line : routesOfIpv6) {
-      var field = line.split(" +", -1);
-      if (field.length > DEVICE
-          && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')
-          && !isUplinkRoute(field)) {
-        routers.putIfAbsent(
-            Cidr.of(addressOfIpv6(field[0]), Integer.parseInt(field[PREFIX_LENGTH], 16)),
-            new UnderlayPrefixesAndRoutes.Router(addressOfIpv6(field[NEXT_HOP]), field[DEVICE]));
-      }
-    }
-    routers.keySet().removeIf(prefix -> prefix.length() == 0);
-    return routers;
-  }
-
-  /**
-   * Returns the routes to single addresses that have no gateway, with the address itself as the
+/**
+ * Returns the routes to single addresses that have no gateway, with the address itself as the
    * next hop. Calico routes a tunnel address in this way if the address is borrowed from another
    * node's block. Routes to Calico's local pods are omitted, because they change frequently.
    */
-  static Map<Cidr, UnderlayPrefixesAndRoutes.Router> hostRoutes(
-      List<String> routes, List<String> routesOfIpv6, Set<String> managedDevices) {
-    var found = new ArrayList<UnderlayPrefixesAndRoutes.Router>();
-    for (var line : routes) {
-      var field = line.split("\t", -1);
-      if (field.length > MASK
-          && field[GATEWAY].equals(NONE)
-          && field[MASK].equals("FFFFFFFF")
-          && !field[0].equals("*")) {
-        found.add(new UnderlayPrefixesAndRoutes.Router(address(field[DESTINATION]), field[0]));
-      }
-    }
-    for (var line : routesOfIpv6) {
-      var field = line.split(" +", -1);
-      if (field.length > DEVICE
-          && field[PREFIX_LENGTH].equals("80")
-          && field[NEXT_HOP].matches("0+")
-          && !isUplinkRoute(field)
-          && (Integer.parseUnsignedInt(field[FLAGS], 16) & (REJECT_OR_LOCAL | ANYCAST)) == 0) {
-        found.add(new UnderlayPrefixesAndRoutes.Router(addressOfIpv6(field[0]), field[DEVICE]));
-      }
-    }
-    var routers = new TreeMap<Cidr, UnderlayPrefixesAndRoutes.Router>();
-    found.stream()
-        .filter(each -> !managedDevices.contains(each.device()))
-        .filter(each -> !each.device().startsWith("cali"))
-        .forEach(each -> routers.putIfAbsent(each.address().asCidr(), each));
-    return routers;
-  }
-
-  /**
-   * Returns whether an IPv6 route is one of Selvedge's uplink routes, which the kernel lists
-   * together with the host's routes.
-   */
-  private static boolean isUplinkRoute(String[] route) {
-    return Long.parseLong(route[METRIC_IPV6], 16) == HostNetworkSettings.UPLINK_METRIC;
-  }
+  static Map<Cidr, Router> hostRoutes(List<KernelRoute> routes, Set<String> managedDevices) {
+ var routers = new TreeMap<Cidr, Router>();
+ direct(routes, managedDevices).filter(route -> route.isHostRoute() && !route.device().startsWith("cali")).forEach(route -> routers.putIfAbsent(route.to(), new Router(route.to().base(), route.device())));
+ return routers;
+}
 
   private static IpAddress addressOfIpv6(String hex) {
     return IpAddress.of(HexFormat.of().parseHex(hex));
   }
 
-  /** Returns the prefixes of the IPv4 on-link routes, excluding unreachable routes. */
-  static SortedSet<Cidr> onLink(List<String> routes, Set<String> managedDevices) {
-    var prefixes = new TreeSet<Cidr>();
-    for (var line : routes) {
-      var field = line.split("\t", -1);
-      if (field.length > MASK
-          && field[GATEWAY].equals(NONE)
-          && !field[DESTINATION].equals(NONE)
-          && !field[0].equals("*")
-          && !managedDevices.contains(field[0])) {
-        int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
-        if (length < Integer.SIZE) {
-          prefixes.add(Cidr.of(address(field[DESTINATION]), length));
-        }
-      }
-    }
-    return prefixes;
-  }
+  /** Returns the prefixes of the on-link routes to networks. */
+static SortedSet<Cidr> onLink(List<KernelRoute> routes, Set<String> managedDevices) {
+ return direct(routes, managedDevices).filter(route -> !route.isHostRoute()).map(KernelRoute::to)
+  .filter(to -> to.isV6() ? to.base().isRoutable() : to.base().toBigInteger().signum() != 0).collect(Collectors.toCollection(TreeSet::new));
+}
 
-  static SortedSet<Cidr> onLinkOfIpv6(List<String> routes, Set<String> managedDevices) {
-    var prefixes = new TreeSet<Cidr>();
-    for (var line : routes) {
-      var field = line.split(" +", -1);
-      if (field.length > DEVICE
-          && field[NEXT_HOP].chars().allMatch(digit -> digit == '0')
-          && !isUplinkRoute(field)
-          && (Integer.parseUnsignedInt(field[FLAGS], 16) & REJECT_OR_LOCAL) == 0
-          && !managedDevices.contains(field[DEVICE])) {
-        int length = Integer.parseInt(field[PREFIX_LENGTH], 16);
-        var address = addressOfIpv6(field[0]);
-        if (length > 0 && length < address.bits() && address.isRoutable()) {
-          prefixes.add(Cidr.of(address, length));
-        }
-      }
-    }
-    return prefixes;
-  }
+private static Stream<KernelRoute> direct(List<KernelRoute> routes, Set<String> managedDevices) {
+ return routes.stream().filter(route -> route.router() == null && !managedDevices.contains(route.device()));
+}
 
-  /**
-   * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a
+/**
+ * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a
    * hexadecimal integer in host byte order.
    */
   private static IpAddress address(String hex) {
@@ -314,12 +210,10 @@ public final class UnderlayAddressReader {
 
   /** Returns the host's current underlay addresses in sorted order. */
   List<IpAddress> addresses() throws SocketException {
-    var addresses = new TreeSet<IpAddress>();
-    for (var device : NetworkInterface.networkInterfaces().toList()) {
-      if (device.isUp() && !device.isLoopback() && !managedDevices.contains(device.getName())) {
-        device.inetAddresses().map(inet -> IpAddress.of(inet.getAddress())).forEach(addresses::add);
-      }
-    }
-    return List.copyOf(addresses);
-  }
+    return devices().stream().flatMap(NetworkInterface::inetAddresses).map(inet -> IpAddress.of(inet.getAddress())).distinct().sorted().toList(); }
+
+private List<NetworkInterface> devices() throws SocketException {
+ var devices = new ArrayList<NetworkInterface>();
+ for (var device : NetworkInterface.networkInterfaces().toList()) { if (device.isUp() && !device.isLoopback() && !managedDevices.contains(device.getName())) { devices.add(device); } }
+ return devices; }
 }
