@@ -103,8 +103,8 @@ public record Plan(
   }
 
   public Stream<PeerPlan> peersOf(PeerPlan.IkeDaemon daemon) {
- return peers.values().stream().filter(peer -> peer.daemon() == daemon);
-}
+    return peers.values().stream().filter(peer -> peer.daemon() == daemon);
+  }
 
   /**
    * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.

@@ -196,7 +196,7 @@ abstract class AuditTrailContract {
     var status = trail().statusAt(minute(25));
     assertThat(status.nodes())
         .extracting(FabricStatus.Node::site)
-        .containsOnly("", "plant-a", "plant-b");
+        .containsOnly("edge3", "plant-a", "plant-b");
     assertThat(status.tunnels())
         .extracting(FabricStatus.Tunnel::low, FabricStatus.Tunnel::high, FabricStatus.Tunnel::state)
         .containsExactly(tuple("edge1", "edge2", TunnelHealth.LOST));

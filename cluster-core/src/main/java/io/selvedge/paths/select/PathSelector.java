@@ -398,8 +398,7 @@ public final class PathSelector {
    * yet, and to a reply from the relay while a direct tunnel is missing replies.
    */
   public boolean mayChangePath(Plan plan, IpAddress answering, long now) {
-    var direct =
-        plan.peersOf(IkeDaemon.DIRECT).toList();
+    var direct = plan.peersOf(IkeDaemon.DIRECT).toList();
     return direct.stream().anyMatch(peer -> peer.address().equals(answering))
         ? direct.stream()
             .filter(peer -> peer.address().equals(answering))

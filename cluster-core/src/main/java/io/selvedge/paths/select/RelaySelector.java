@@ -54,10 +54,7 @@ final class RelaySelector {
       connectors = List.of();
       handover.step(plan, observed, now, actions);
     } else {
-      var all =
-          plan.peersOf(IkeDaemon.RELAY)
-              .map(PeerPlan::peer)
-              .toList();
+      var all = plan.peersOf(IkeDaemon.RELAY).map(PeerPlan::peer).toList();
       connectors =
           ConnectorRanker.preferred(plan.self(), all).stream()
               .sorted(Comparator.comparingInt(plan.assignment().preferred()::indexOf))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.console;
+import io.selvedge.model.Role;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -60,7 +61,16 @@ class ConsoleApiTest {
   }
 
   @Test
-  void sumsHealthyFabricBySite() throws IOException {
+  void groupsOnlyEdgesWithoutSiteLabelTogether() throws Exception {
+ console.write(console.events.declared(4, "unlabeled", "", Role.EDGE, 2));
+ console.write(console.events.declared(5, "ship", "ship", Role.EDGE, 2));
+ console.declare(Map.of("ship", Map.of("selvedge.io/site", "ship")), PolicyIntent.NONE);
+
+ assertThat(texts(get("overview"), "sites", "name")).containsExactlyInAnyOrder("(cloud)", "(no site)", "plant", "ship", "shop");
+}
+
+@Test
+void sumsHealthyFabricBySite() throws IOException {
     var overview = get("overview");
 
     assertThat(overview.path("problems")).isEmpty();

@@ -151,8 +151,9 @@ final class PathProbes implements AutoCloseable {
         .forEach(this::sendIkeProbes);
     ikeProbeTargets.keySet().retainAll(decision.ikeProbeTargets());
     directPaths =
-        current.peersOf(IkeDaemon.DIRECT).filter(peer -> !peer.isRemoteEdge()
-                    && logic.usesDirectPath(peer))
+        current
+            .peersOf(IkeDaemon.DIRECT)
+            .filter(peer -> !peer.isRemoteEdge() && logic.usesDirectPath(peer))
             .map(PeerPlan::address)
             .collect(Collectors.toSet());
     List.copyOf(relayedTargets).forEach(this::updateRelayedProbes);
@@ -266,7 +267,8 @@ final class PathProbes implements AutoCloseable {
   }
 
   private static SortedSet<IpAddress> addresses(Plan plan, IkeDaemon daemon) {
-    return plan.peersOf(daemon).filter(peer -> !peer.isRemoteEdge())
+    return plan.peersOf(daemon)
+        .filter(peer -> !peer.isRemoteEdge())
         .map(PeerPlan::address)
         .collect(Collectors.toCollection(TreeSet::new));
   }

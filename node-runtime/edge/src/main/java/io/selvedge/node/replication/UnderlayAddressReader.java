@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
-import java.util.stream.Stream;
-import io.selvedge.plan.UnderlayPrefixesAndRoutes.Router;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes.Router;
 import io.selvedge.plan.Uplink;
 import java.io.IOException;
 import java.net.NetworkInterface;
@@ -23,11 +22,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +39,6 @@ public final class UnderlayAddressReader {
    * columns.
    */
   private static final Path ROUTES = Path.of("/proc/net/route");
-
-  
 
   private static final int DESTINATION = 1;
   private static final int GATEWAY = 2;
@@ -58,7 +55,7 @@ public final class UnderlayAddressReader {
   private static final int DEVICE = 9;
 
   /** The flags RTF_REJECT, RTF_LOCAL and RTF_ANYCAST from linux/ipv6_route.h. */
-private static final int NOT_FORWARDING = 0x0200 | 0x80000000 | 0x00100000;
+  private static final int NOT_FORWARDING = 0x0200 | 0x80000000 | 0x00100000;
 
   private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
   private static final int ADDRESS_FLAGS = 4;
@@ -85,14 +82,23 @@ private static final int NOT_FORWARDING = 0x0200 | 0x80000000 | 0x00100000;
    */
   public UnderlayPrefixesAndRoutes prefixes() throws IOException {
     var routes = routes();
-var prefixes = onLink(routes, managedDevices);
-for (var device : devices()) { for (var each : device.getInterfaceAddresses()) {
- var address = IpAddress.of(each.getAddress().getAddress());
- int length = each.getNetworkPrefixLength();
- if (address.isRoutable() && length < address.bits()) { prefixes.add(Cidr.of(address, length)); } } }
-var routers = new TreeMap<>(hostRoutes(routes, managedDevices));
-// Of several routes to a prefix, the kernel lists the best one first.
-for (var route : routes.reversed()) { if (route.router() != null && !route.isDefault()) { routers.put(route.to(), new Router(route.router(), route.device())); } }
+    var prefixes = onLink(routes, managedDevices);
+    for (var device : devices()) {
+      for (var each : device.getInterfaceAddresses()) {
+        var address = IpAddress.of(each.getAddress().getAddress());
+        int length = each.getNetworkPrefixLength();
+        if (address.isRoutable() && length < address.bits()) {
+          prefixes.add(Cidr.of(address, length));
+        }
+      }
+    }
+    var routers = new TreeMap<>(hostRoutes(routes, managedDevices));
+    // Of several routes to a prefix, the kernel lists the best one first.
+    for (var route : routes.reversed()) {
+      if (route.router() != null && !route.isDefault()) {
+        routers.put(route.to(), new Router(route.router(), route.device()));
+      }
+    }
     return new UnderlayPrefixesAndRoutes(prefixes, routers);
   }
 
@@ -103,8 +109,13 @@ for (var route : routes.reversed()) { if (route.router() != null && !route.isDef
   public List<Uplink> uplinks() throws IOException {
     var uplinks = new ArrayList<Uplink>();
     var unstableAddresses = unstableAddresses();
-    var defaults = routes().stream().filter(KernelRoute::isDefault).sorted(Comparator.comparing((KernelRoute route) -> route.to().isV6()).thenComparingLong(KernelRoute::metric));
-for (var route : defaults.toList()) {
+    var defaults =
+        routes().stream()
+            .filter(KernelRoute::isDefault)
+            .sorted(
+                Comparator.comparing((KernelRoute route) -> route.to().isV6())
+                    .thenComparingLong(KernelRoute::metric));
+    for (var route : defaults.toList()) {
       var device =
           managedDevices.contains(route.device())
               ? null
@@ -142,64 +153,87 @@ for (var route : defaults.toList()) {
   }
 
   /** A route of the host. The router is null if the prefix is on the link. */
-record KernelRoute(Cidr to, String device, @Nullable IpAddress router, long metric) {
- boolean isDefault() { return to.length() == 0; }
+  record KernelRoute(Cidr to, String device, @Nullable IpAddress router, long metric) {
+    boolean isDefault() {
+      return to.length() == 0;
+    }
 
- boolean isHostRoute() { return to.length() == to.base().bits(); }
-}
+    boolean isHostRoute() {
+      return to.length() == to.base().bits();
+    }
+  }
 
-private static List<KernelRoute> routes() throws IOException {
- return parse(Files.readAllLines(ROUTES), Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of());
-}
+  private static List<KernelRoute> routes() throws IOException {
+    return parse(
+        Files.readAllLines(ROUTES),
+        Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of());
+  }
 
-/** Parses the routes that forward packets, except for Selvedge's own uplink routes. */
-static List<KernelRoute> parse(List<String> ipv4, List<String> ipv6) {
- var routes = new ArrayList<KernelRoute>();
- for (var line : ipv4) {
-  var field = line.split("\t", -1);
-  if (field.length > MASK && !field[0].equals("Iface") && !field[0].equals("*")) {
-   int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
-   var router = field[GATEWAY].matches("0+") ? null : address(field[GATEWAY]);
-   routes.add(new KernelRoute(Cidr.of(address(field[DESTINATION]), length), field[0], router, Long.parseLong(field[METRIC])));
-  } }
- for (var line : ipv6) {
-  var field = line.split(" +", -1);
-  if (field.length > DEVICE && (Integer.parseUnsignedInt(field[FLAGS], 16) & NOT_FORWARDING) == 0) {
-   var to = Cidr.of(addressOfIpv6(field[0]), Integer.parseInt(field[PREFIX_LENGTH], 16));
-   var router = field[NEXT_HOP].matches("0+") ? null : addressOfIpv6(field[NEXT_HOP]);
-   long metric = Long.parseLong(field[METRIC_IPV6], 16);
-   if (metric != HostNetworkSettings.UPLINK_METRIC) { routes.add(new KernelRoute(to, field[DEVICE], router, metric)); }
-  } }
- return routes;
-}
+  /** Parses the routes that forward packets, except for Selvedge's own uplink routes. */
+  static List<KernelRoute> parse(List<String> ipv4, List<String> ipv6) {
+    var routes = new ArrayList<KernelRoute>();
+    for (var line : ipv4) {
+      var field = line.split("\t", -1);
+      if (field.length > MASK && !field[0].equals("Iface") && !field[0].equals("*")) {
+        int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
+        var router = field[GATEWAY].matches("0+") ? null : address(field[GATEWAY]);
+        routes.add(
+            new KernelRoute(
+                Cidr.of(address(field[DESTINATION]), length),
+                field[0],
+                router,
+                Long.parseLong(field[METRIC])));
+      }
+    }
+    for (var line : ipv6) {
+      var field = line.split(" +", -1);
+      if (field.length > DEVICE
+          && (Integer.parseUnsignedInt(field[FLAGS], 16) & NOT_FORWARDING) == 0) {
+        var to = Cidr.of(addressOfIpv6(field[0]), Integer.parseInt(field[PREFIX_LENGTH], 16));
+        var router = field[NEXT_HOP].matches("0+") ? null : addressOfIpv6(field[NEXT_HOP]);
+        long metric = Long.parseLong(field[METRIC_IPV6], 16);
+        if (metric != HostNetworkSettings.UPLINK_METRIC) {
+          routes.add(new KernelRoute(to, field[DEVICE], router, metric));
+        }
+      }
+    }
+    return routes;
+  }
 
-/**
- * Returns the routes to single addresses that have no gateway, with the address itself as the
+  /**
+   * Returns the routes to single addresses that have no gateway, with the address itself as the
    * next hop. Calico routes a tunnel address in this way if the address is borrowed from another
    * node's block. Routes to Calico's local pods are omitted, because they change frequently.
    */
   static Map<Cidr, Router> hostRoutes(List<KernelRoute> routes, Set<String> managedDevices) {
- var routers = new TreeMap<Cidr, Router>();
- direct(routes, managedDevices).filter(route -> route.isHostRoute() && !route.device().startsWith("cali")).forEach(route -> routers.putIfAbsent(route.to(), new Router(route.to().base(), route.device())));
- return routers;
-}
+    var routers = new TreeMap<Cidr, Router>();
+    direct(routes, managedDevices)
+        .filter(route -> route.isHostRoute() && !route.device().startsWith("cali"))
+        .forEach(route ->
+            routers.putIfAbsent(route.to(), new Router(route.to().base(), route.device())));
+    return routers;
+  }
 
   private static IpAddress addressOfIpv6(String hex) {
     return IpAddress.of(HexFormat.of().parseHex(hex));
   }
 
   /** Returns the prefixes of the on-link routes to networks. */
-static SortedSet<Cidr> onLink(List<KernelRoute> routes, Set<String> managedDevices) {
- return direct(routes, managedDevices).filter(route -> !route.isHostRoute()).map(KernelRoute::to)
-  .filter(to -> to.isV6() ? to.base().isRoutable() : to.base().toBigInteger().signum() != 0).collect(Collectors.toCollection(TreeSet::new));
-}
+  static SortedSet<Cidr> onLink(List<KernelRoute> routes, Set<String> managedDevices) {
+    return direct(routes, managedDevices)
+        .filter(route -> !route.isHostRoute())
+        .map(KernelRoute::to)
+        .filter(to -> to.isV6() ? to.base().isRoutable() : to.base().toBigInteger().signum() != 0)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
 
-private static Stream<KernelRoute> direct(List<KernelRoute> routes, Set<String> managedDevices) {
- return routes.stream().filter(route -> route.router() == null && !managedDevices.contains(route.device()));
-}
+  private static Stream<KernelRoute> direct(List<KernelRoute> routes, Set<String> managedDevices) {
+    return routes.stream()
+        .filter(route -> route.router() == null && !managedDevices.contains(route.device()));
+  }
 
-/**
- * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a
+  /**
+   * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a
    * hexadecimal integer in host byte order.
    */
   private static IpAddress address(String hex) {
@@ -210,10 +244,21 @@ private static Stream<KernelRoute> direct(List<KernelRoute> routes, Set<String> 
 
   /** Returns the host's current underlay addresses in sorted order. */
   List<IpAddress> addresses() throws SocketException {
-    return devices().stream().flatMap(NetworkInterface::inetAddresses).map(inet -> IpAddress.of(inet.getAddress())).distinct().sorted().toList(); }
+    return devices().stream()
+        .flatMap(NetworkInterface::inetAddresses)
+        .map(inet -> IpAddress.of(inet.getAddress()))
+        .distinct()
+        .sorted()
+        .toList();
+  }
 
-private List<NetworkInterface> devices() throws SocketException {
- var devices = new ArrayList<NetworkInterface>();
- for (var device : NetworkInterface.networkInterfaces().toList()) { if (device.isUp() && !device.isLoopback() && !managedDevices.contains(device.getName())) { devices.add(device); } }
- return devices; }
+  private List<NetworkInterface> devices() throws SocketException {
+    var devices = new ArrayList<NetworkInterface>();
+    for (var device : NetworkInterface.networkInterfaces().toList()) {
+      if (device.isUp() && !device.isLoopback() && !managedDevices.contains(device.getName())) {
+        devices.add(device);
+      }
+    }
+    return devices;
+  }
 }

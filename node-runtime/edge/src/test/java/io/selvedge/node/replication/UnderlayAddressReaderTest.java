@@ -26,7 +26,9 @@ class UnderlayAddressReaderTest {
 
   @Test
   void includesVpnPrefixesAndExcludesUnreachableRoutes() {
-    assertThat(UnderlayAddressReader.onLink(UnderlayAddressReader.parse(ROUTES, List.of()), Set.of("cni0")))
+    assertThat(
+            UnderlayAddressReader.onLink(
+                UnderlayAddressReader.parse(ROUTES, List.of()), Set.of("cni0")))
         .containsExactly(Cidr.parse("10.8.0.0/16"), Cidr.parse("10.99.1.0/24"));
   }
 
@@ -45,7 +47,9 @@ class UnderlayAddressReaderTest {
             route("fd440000000000000000000000000000 10", none, "00200200", "lo"),
             route("00000000000000000000000000000000 00", router, "00000003", "eth0"),
             route("ff000000000000000000000000000000 08", none, "00000001", "eth0"));
-    assertThat(UnderlayAddressReader.onLink(UnderlayAddressReader.parse(List.of(), routes), Set.of("cni0")))
+    assertThat(
+            UnderlayAddressReader.onLink(
+                UnderlayAddressReader.parse(List.of(), routes), Set.of("cni0")))
         .containsExactly(Cidr.parse("fd08::/32"), Cidr.parse("fd99::/64"));
   }
 
@@ -62,7 +66,10 @@ class UnderlayAddressReaderTest {
         List.of(
             route("fd440000000000000000000000000007 80", none, "00000001", "vxlan-v6"),
             route("fd440000000000000000000000000008 80", none, "80200001", "eth0"));
-    assertThat(UnderlayAddressReader.hostRoutes(UnderlayAddressReader.parse(routes, routesOfIpv6), Set.of("ipsec0")).values())
+    assertThat(
+            UnderlayAddressReader.hostRoutes(
+                    UnderlayAddressReader.parse(routes, routesOfIpv6), Set.of("ipsec0"))
+                .values())
         .containsExactlyInAnyOrder(
             new UnderlayPrefixesAndRoutes.Router(IpAddress.parse("10.244.83.67"), "vxlan.calico"),
             new UnderlayPrefixesAndRoutes.Router(IpAddress.parse("fd44::7"), "vxlan-v6"));
