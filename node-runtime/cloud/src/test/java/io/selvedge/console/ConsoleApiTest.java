@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 package io.selvedge.console;
-import io.selvedge.model.Role;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +19,7 @@ import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report.TunnelStage;
+import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import io.selvedge.node.diagnostics.NodeStatistics.Measurements;
@@ -62,15 +62,16 @@ class ConsoleApiTest {
 
   @Test
   void groupsOnlyEdgesWithoutSiteLabelTogether() throws Exception {
- console.write(console.events.declared(4, "unlabeled", "", Role.EDGE, 2));
- console.write(console.events.declared(5, "ship", "ship", Role.EDGE, 2));
- console.declare(Map.of("ship", Map.of("selvedge.io/site", "ship")), PolicyIntent.NONE);
+    console.write(console.events.declared(4, "unlabeled", "", Role.EDGE, 2));
+    console.write(console.events.declared(5, "ship", "ship", Role.EDGE, 2));
+    console.declare(Map.of("ship", Map.of("selvedge.io/site", "ship")), PolicyIntent.EMPTY);
 
- assertThat(texts(get("overview"), "sites", "name")).containsExactlyInAnyOrder("(cloud)", "(no site)", "plant", "ship", "shop");
-}
+    assertThat(texts(get("overview"), "sites", "name"))
+        .containsExactlyInAnyOrder("(cloud)", "(no site)", "plant", "ship", "shop");
+  }
 
-@Test
-void sumsHealthyFabricBySite() throws IOException {
+  @Test
+  void sumsHealthyFabricBySite() throws IOException {
     var overview = get("overview");
 
     assertThat(overview.path("problems")).isEmpty();
