@@ -4,13 +4,13 @@ package io.selvedge.sim.scale;
 
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
-import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -28,7 +28,19 @@ import java.util.function.IntFunction;
  *     changed
  */
 record PlanningTime(double viewMillis, double fullMillis, double incrementalMillis) {
-
+  private static final HostNetworkSettings DEFAULTS =
+      new HostNetworkSettings(
+          HostNetworkSettings.RELAY_DEVICE,
+          HostNetworkSettings.DIRECT_DEVICE,
+          "selvedge0",
+          "cni0",
+          /* controlPort= */ 7946,
+          /* gatewayPort= */ 7948,
+          /* clusterPort= */ 2551,
+          /* apiPort= */ 0,
+          /* ipv6= */ true,
+          /* inCloud= */ false,
+          /* nameServers= */ List.of());
   private static final int WARM_UP_ROUNDS = 200;
   private static final int ROUNDS = 101;
 
@@ -60,7 +72,7 @@ record PlanningTime(double viewMillis, double fullMillis, double incrementalMill
     var state = new PlannerState(self, view);
     return new PlanningTime(
         medianMillis(_ -> View.of(statements, corpus.root())),
-        medianMillis(_ -> Planner.plan(self, view, SimulatedFabric.DEFAULTS)),
+        medianMillis(_ -> Planner.plan(self, view, DEFAULTS)),
         medianMillis(round -> state.change(changes.get(round % 2))));
   }
 
@@ -73,7 +85,7 @@ record PlanningTime(double viewMillis, double fullMillis, double incrementalMill
     private View view;
 
     PlannerState(Subject self, View view) {
-      this.plan = new IncrementalPlanner(self, SimulatedFabric.DEFAULTS);
+      this.plan = new IncrementalPlanner(self, DEFAULTS);
       this.view = view;
       plan.next(view);
     }

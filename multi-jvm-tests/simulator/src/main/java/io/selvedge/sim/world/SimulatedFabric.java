@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * each cluster. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
-  public static final HostNetworkSettings DEFAULTS =
+  static final HostNetworkSettings DEFAULTS =
       new HostNetworkSettings(
           HostNetworkSettings.RELAY_DEVICE,
           HostNetworkSettings.DIRECT_DEVICE,
