@@ -7,6 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.service.ExportLimitCheck;
@@ -17,8 +18,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -36,13 +37,15 @@ public final class ServiceExporter {
    */
   static final long STARTUP_GRACE_MILLIS = 30_000;
 
+  private static final int MAX_DETAILS = 20;
+
   private final long graceEnd;
 
   /** The names of the parts of each exported Service. */
   private final Map<String, Set<String>> exported = new HashMap<>();
 
-  /** The reason why each of the other global Services is not exported. */
-  private final SortedMap<String, String> rejected = new TreeMap<>();
+  /** The reason why other clusters cannot use each of the affected Services. */
+  private final NavigableMap<String, String> rejected = new TreeMap<>();
 
   private final Set<Subject> answered = new HashSet<>();
   private TrustedServices parts = TrustedServices.NONE;
@@ -59,21 +62,27 @@ public final class ServiceExporter {
     return unconfirmed.isEmpty() ? Long.MAX_VALUE : graceEnd;
   }
 
-  /** Returns a warning about the global Services that cannot be exported, or null. */
+  /** Returns a warning about the Services that export nothing, or null. */
   public @Nullable Problem warning() {
     var first = rejected.firstEntry();
-    return first == null
-        ? null
-        : Problem.warning(
-            "Service %s is not exported%s, because %s"
+    if (first == null) {
+      return null;
+    }
+    var others = rejected.tailMap(first.getKey(), false);
+    return Problem.warning(
+            "Service %s exports nothing, because %s%s"
                 .formatted(
                     first.getKey(),
-                    rejected.size() == 1
+                    first.getValue(),
+                    others.isEmpty()
                         ? ""
-                        : " (nor are %d others)".formatted(rejected.size() - 1),
-                    first.getValue()),
-            "change the Service or the Cluster on the host, or remove its ServiceExport and the"
-                + " label fabedge.io/global-service");
+                        : " (nor do %s)".formatted(Texts.abbreviate(others.keySet(), 3))),
+            "correct this, or remove its ServiceExport and the label fabedge.io/global-service")
+        .withDetails(
+            others.entrySet().stream()
+                .limit(MAX_DETAILS)
+                .map(each -> each.getKey() + ": " + each.getValue())
+                .toArray(String[]::new));
   }
 
   /**
@@ -199,6 +208,8 @@ public final class ServiceExporter {
                 .map(ServiceSpec.Pod::address)
                 .collect(Collectors.toSet());
     var usable = new ArrayList<ExportableEndpoint>();
+    var obstacle = "it has no ready endpoint";
+    boolean mayBeOffline = false;
     for (var each : EndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
       var address = locality.addressForOtherClusters(each);
       var node =
@@ -209,13 +220,19 @@ public final class ServiceExporter {
       boolean serves =
           each.pod().attributes().condition() != ServiceSpec.EndpointCondition.UNREADY
               || spec.options().publishNotReady();
-      boolean alive = !each.isGone() && link != DampedPeerState.State.DOWN;
       boolean awaitsNode =
           node != null
               && unconfirmed.contains(node)
               && exportedBefore != null
               && !exportedBefore.contains(address);
-      if (address != null && address.isWithin(shared) && serves && alive && !awaitsNode) {
+      if (address == null) {
+        obstacle = "its endpoint %s is outside the fabric".formatted(each.address());
+      } else if (!address.isWithin(shared)) {
+        obstacle =
+            "the node of its endpoint %s is in no shared Community".formatted(each.address());
+      } else if (link == DampedPeerState.State.DOWN || awaitsNode) {
+        mayBeOffline = true; // The outage is a problem of its own.
+      } else if (serves && !each.isGone()) {
         usable.add(
             new ExportableEndpoint(
                 new ServiceSpec.Pod(null, each.pod().name(), address, each.pod().attributes()),
@@ -223,6 +240,11 @@ public final class ServiceExporter {
                 each.lastResort(),
                 link));
       }
+    }
+    if (usable.isEmpty() && !mayBeOffline) {
+      rejected.put(
+          spec.id(),
+          own.admission().communities().isEmpty() ? "this cluster shares no Community" : obstacle);
     }
     // Each pod of a headless Service has its own DNS name, so no pod can replace another.
     return (spec.clusterIps().isEmpty() ? usable : preferred(usable))

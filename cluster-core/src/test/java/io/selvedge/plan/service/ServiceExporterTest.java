@@ -112,6 +112,44 @@ class ServiceExporterTest {
   }
 
   @Test
+  void warnsOfEachServiceThatExportsNothing() {
+    set.put(
+        till(new Pod(null, "", IpAddress.parse("192.168.1.5"), ServiceSpec.PodAttributes.DEFAULT)));
+    next(LATER);
+    assertThat(exporter.warning())
+        .asString()
+        .contains("shop/till", "192.168.1.5 is outside the fabric");
+
+    set.put(till());
+    next(LATER);
+    assertThat(exporter.warning()).asString().contains("it has no ready endpoint");
+
+    set.put(till(pod(BEIJING, CONNECTOR)));
+    next(LATER);
+    assertThat(exporter.warning()).isNull();
+
+    set.share(BEIJING, "edge1");
+    next(LATER);
+    assertThat(exporter.warning()).asString().contains("is in no shared Community");
+
+    set.share(BEIJING);
+    set.put(service("store", "scale", "10.96.0.11"));
+    next(LATER);
+    assertThat(exporter.warning())
+        .asString()
+        .contains("shop/till", "shares no Community", "store/scale");
+  }
+
+  @Test
+  void doesNotBlameServiceForOfflineNode() {
+    set.put(till(pod(BEIJING, EDGE)));
+    set.link(EDGE, DampedPeerState.State.DOWN);
+
+    assertThat(addresses(LATER)).isEmpty();
+    assertThat(exporter.warning()).isNull();
+  }
+
+  @Test
   void keepsEndpointAfterRestartUntilItsNodeHadTimeToConnect() {
     set.put(till(pod(BEIJING, EDGE)));
     set.export(BEIJING, till(pod(BEIJING, EDGE)));
