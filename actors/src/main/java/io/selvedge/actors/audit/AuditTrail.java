@@ -64,8 +64,7 @@ public interface AuditTrail {
    *     entries
    * @param limit the maximum number of entries: the most recent entries, or the first journaled
    *     entries if {@code after} is set
-   * @param notes whether to include the bookkeeping events that the authority journals to avoid
-   *     losing node reports
+   * @param notes whether to include the {@link #BOOKKEEPING_EVENTS}
    */
   record Query(
       @Nullable EntityKind kind,
@@ -75,8 +74,16 @@ public interface AuditTrail {
       long after,
       int limit,
       boolean notes) {
-    /** The names of the bookkeeping events that track the delivery of node reports. */
-    static final Set<String> BOOKKEEPING_EVENTS = Set.of("tunnel-reports-acked", "epoch-opened");
+    /** The events that are no outage, change of configuration or security event. */
+    static final Set<String> BOOKKEEPING_EVENTS =
+        Set.of(
+            """
+            published recovered intent-accepted intent-part-accepted node-added node-removed
+            resource-added resources-pruned address-allocated pod-cidr-allocated pod-cidrs-claimed
+            epoch-opened tunnel-reports-acked reports-lost lost-reports-placeholder plan-changed
+            planned-peer-range tunnel-noted rekeyed record-ignored\
+            """
+                .split("\\s"));
 
     public Query {
       if (after < 0) {

@@ -7,6 +7,7 @@ import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Texts;
 import java.util.List;
 
@@ -48,6 +49,9 @@ final class FabricEventMapper {
       case FabricEvent.EpochStarted(var epoch) ->
           summarize("authority epoch %d started".formatted(epoch));
       case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+      case FabricEvent.Published(var record)
+          when record.type().equals(RecordType.FABRIC_SETTINGS) ->
+          summarize("new settings of the fabric are in effect").asEvent("settings-changed");
       case FabricEvent.Published(var record) -> AuditEventMapper.published(record);
     };
   }

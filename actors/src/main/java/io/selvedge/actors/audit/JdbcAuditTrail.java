@@ -265,13 +265,15 @@ public final class JdbcAuditTrail implements AuditTrail {
         : entries.subList(Math.max(0, entries.size() - query.limit()), entries.size());
   }
 
-  /** Returns the entries of all entities. The reports of nodes need a kind or {@code notes}. */
+  /** Returns the entries of all entities. Most reports of nodes need a kind or {@code notes}. */
   private static List<HistoryEntry> fabricEntries(Connection connection, Query query)
       throws SQLException {
     var kind = query.kind() == null ? "1 = 1" : "kind = '%s'".formatted(query.kind().name());
     var omitted =
-        " AND event NOT IN ('published', %s)".formatted(BOOKKEEPING_EVENTS)
-            + (query.kind() == null ? " AND reporter IS NULL AND kind <> 'SERVICE'" : "");
+        " AND event NOT IN (%s)".formatted(BOOKKEEPING_EVENTS)
+            + (query.kind() == null
+                ? " AND (reporter IS NULL OR event = 'record-rejected') AND kind <> 'SERVICE'"
+                : "");
     return latest(connection, query, query.notes() ? kind : kind + omitted);
   }
 

@@ -10,6 +10,7 @@ import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Texts;
 import java.util.stream.Collectors;
@@ -21,6 +22,10 @@ final class NodeEventMapper {
   private static final String ALLOCATION_PART = "allocation";
   private static final String PROBLEM_PART = "problem";
   private static final int MAX_LISTED_COMMUNITIES = 5;
+
+  /** The other reasons also occur while a change spreads through the fabric. */
+  private static final String SUSPICIOUS_REJECTION =
+      "(?s)(MALFORMED|BAD_SIGNATURE|WRONG_KEY|FULL):.*";
 
   private NodeEventMapper() {}
 
@@ -76,7 +81,7 @@ final class NodeEventMapper {
   }
 
   private static AuditEventMapper read(Report report, ReporterAndTimestamps origin) {
-    var summary = summarize(describe(report)).asEvent(AuditEventMapper.eventName(report));
+    var summary = summarize(describe(report)).asEvent(eventName(report));
     if (!(report instanceof Report.Health health)) {
       return summary.because(report.cause()).reportedBy(origin);
     }
@@ -84,6 +89,20 @@ final class NodeEventMapper {
     return health.peer() == null
         ? read.withChanges(AuditFactChange.ofHealth(null, health.change()))
         : read;
+  }
+
+  /** Gives routine reports their own names, so that queries can omit them. */
+  private static String eventName(Report report) {
+    return switch (report) {
+      case Report.RecordRejected it when !it.cause().rule().matches(SUSPICIOUS_REJECTION) ->
+          "record-ignored";
+      case Report.Tunnel it
+          when it.stage() == TunnelStage.PLANNED
+              || it.stage() == TunnelStage.REKEYED
+              || (it.stage() == TunnelStage.ESTABLISHED && it.cause().preexisting()) ->
+          "tunnel-noted";
+      default -> AuditEventMapper.eventName(report);
+    };
   }
 
   private static String describe(@Nullable RemovalReason reason) {

@@ -127,6 +127,22 @@ abstract class AuditTrailContract {
   }
 
   @Test
+  void showsOnlySuspiciousRejectionsByDefault() throws Exception {
+    record(List.of(factory.declared(1, "edge1", "plant-a", 0)));
+    for (var reason : List.of("BAD_SIGNATURE: x", "NOT_A_NEIGHBOUR: x", "NOT_A_NODE: x")) {
+      record(
+          List.of(
+              factory.nodeReport(
+                  1, new Report.RecordRejected("edge2", 1, ReportCause.of(reason)), 5)));
+    }
+
+    assertThat(entries(new Query(null, "edge1", null, null, 0, 10, true))).hasSize(4);
+    assertThat(entries(new Query(null, "edge1", null, null, 0, 2, false)))
+        .extracting(HistoryEntry::event)
+        .containsExactly("declared", "record-rejected");
+  }
+
+  @Test
   void pagesHistoryBySequenceNumber() throws Exception {
     record(factory.sampleHour());
     var name = "edge1|edge2";

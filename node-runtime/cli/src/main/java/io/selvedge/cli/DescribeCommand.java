@@ -267,7 +267,7 @@ final class DescribeCommand extends CliCommand {
       if (event.equals("declared") || event.equals("removed")) {
         declaration = entry.message();
       }
-      if (!repeated && !HistoryCommand.isInternal(entry)) {
+      if (!repeated) {
         events.add(entry);
       }
     }

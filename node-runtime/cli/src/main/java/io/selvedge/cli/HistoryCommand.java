@@ -96,8 +96,8 @@ final class HistoryCommand extends CliCommand {
   @Option(
       names = {"-a", "--all"},
       description =
-          "Also show internal events: the publication of records, and the delivery of"
-              + " node reports to the authority.")
+          "Also show the bookkeeping of the authority and the nodes. By default, the history has"
+              + " only outages, changes of configuration and security events.")
   private boolean all;
 
   @Option(
@@ -197,10 +197,10 @@ final class HistoryCommand extends CliCommand {
       }
       out().flush();
     } else {
-      var shown = entries.stream().filter(entry -> all || !isInternal(entry)).toList();
+
       output.print(
           out(),
-          () -> first ? headers.format(table(shown, names.isEmpty())) : lines(shown),
+          () -> first ? headers.format(table(entries, names.isEmpty())) : lines(entries),
           () -> answer);
     }
     entries.forEach(entry -> printed.merge(key(entry), entry.sequence(), Math::max));
@@ -214,11 +214,6 @@ final class HistoryCommand extends CliCommand {
     return names.isEmpty() || entry.kind() == EntityKind.SITE
         ? entry.kind() + " " + entry.entity()
         : entry.entity();
-  }
-
-  /** Returns whether an event only records that the previous event was sent to the nodes. */
-  static boolean isInternal(Entry entry) {
-    return entry.event().equals("published");
   }
 
   static TextTable table(List<Entry> entries, boolean withObject) {

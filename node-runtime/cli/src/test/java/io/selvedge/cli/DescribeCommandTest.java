@@ -16,14 +16,7 @@ class DescribeCommandTest {
   @Test
   void omitsDeclarationsOfANodeThatRepeatThePreviousOne() {
     var entries =
-        Stream.of(
-                "declared a",
-                "published p",
-                "reported r",
-                "declared a",
-                "declared b",
-                "removed x",
-                "declared b")
+        Stream.of("declared a", "reported r", "declared a", "declared b", "removed x", "declared b")
             .map(line -> line.split(" ", 2))
             .map(it ->
                 new HistoryReply.Entry(

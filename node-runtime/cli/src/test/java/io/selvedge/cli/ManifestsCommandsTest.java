@@ -288,8 +288,7 @@ class ManifestsCommandsTest {
     assertThat(out.toString())
         .containsPattern("Health: +down")
         .containsSubsequence(
-            "Tunnels:", "edge1:edge2", "Problems:", "! no route", "Events:", "admitted")
-        .doesNotContain("published");
+            "Tunnels:", "edge1:edge2", "Problems:", "! no route", "Events:", "admitted");
     assertThat(run("describe", "no/edge3", "-o", "json")).isZero();
     assertThat(out.toString()).doesNotContain("edge2", "no route");
     assertThat(JsonSchemas.violations("describe.schema.json", out.toString())).isEmpty();
@@ -488,10 +487,10 @@ class ManifestsCommandsTest {
     if (line.equals("GET /v1/serviceimports")) {
       return "{\"status\":200,\"body\":{\"serviceimports\":[{\"name\":\"shop/till\"}]}}";
     }
-    if (line.equals("GET /v1/pods") || line.startsWith("GET /v1/history")) {
+    if (line.equals("GET /v1/pods") || line.matches("GET /v1/history.*notes=false.*")) {
       return """
       {"status":200,"body":{"pods":[{"name":"default/undeclared","node":"edge1"}],\
-      "entries":[{%1$s,"event":"granted","message":"admitted"},{%1$s,"event":"published"}]}}\
+      "entries":[{%1$s,"event":"granted","message":"admitted"}]}}\
       """
           .formatted(
               """
