@@ -191,8 +191,9 @@ console:
   viewers: []
 
 monitoring:
-  # Creates a PodMonitor for the Prometheus Operator, and lets pods in the cloud read the metrics of
-  # every node. See docs/how-to/monitor.md.
+  # Lets pods in the cloud read the metrics of every node. See docs/how-to/monitor.md.
+  metrics: false
+  # Creates a PodMonitor for the Prometheus Operator. Implies `metrics`.
   podMonitor: false
   # The labels by which Prometheus selects the PodMonitor and the rules, such as `{ release: kps }`.
   labels: {}

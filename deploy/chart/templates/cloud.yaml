@@ -14,7 +14,7 @@
   "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
   (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod) }}
 {{- $settings = printf "%s selvedge.node.authority.audit-retention=%dd" $settings (int .Values.cluster.auditRetentionDays) }}
-{{- if .Values.monitoring.podMonitor }}{{ $settings = print $settings " selvedge.node.metrics.cloud-port=7951" }}{{ end }}
+{{- if or .Values.monitoring.metrics .Values.monitoring.podMonitor }}{{ $settings = print $settings " selvedge.node.metrics.cloud-port=7951" }}{{ end }}
 {{- if .Values.console.viewers }}{{ $settings = print $settings " selvedge.node.authority.console-sockets=/run/selvedge/console" }}{{ end }}
 {{- if not (include "selvedge.usesMcs" .) }}{{ $settings = print $settings " selvedge.node.authority.mcs=off" }}{{ end }}
 {{- $env := $node.env }}

@@ -60,7 +60,7 @@ spec:
     {{- /* A server-side apply that empties a map turns it into null, which the CRD rejects. */}}
     rollout: {{ toJson (merge (omit . "canary") (ternary (dict) (dict "canary" $canary) (empty $canary))) }}
     {{- end }}
-    {{- if .Values.monitoring.podMonitor }}
+    {{- if or .Values.monitoring.metrics .Values.monitoring.podMonitor }}
     metrics: true
     {{- end }}
     {{- with .Values.cni }}{{ range $field, $path := dict "cniConfDir" .confDir "cniBinDir" .binDir }}{{ with $path }}

@@ -1,3 +1,8 @@
+{{- range $value, $kind := dict "podMonitor" "PodMonitor" "rules" "PrometheusRule" }}
+{{- if and (get $.Values.monitoring $value) (not ($.Capabilities.APIVersions.Has (print "monitoring.coreos.com/v1/" $kind))) }}
+{{- fail (printf "monitoring.%s needs the Prometheus Operator, but the cluster has no %s CRD; install the operator, or set monitoring.metrics=true for a plain Prometheus (with 'helm template', add --api-versions monitoring.coreos.com/v1/%s)" $value $kind $kind) }}
+{{- end }}
+{{- end }}
 {{- if .Values.monitoring.rules }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -155,6 +155,8 @@ class ChartIT {
           cluster.initToken=x                | set cluster.role to member
           cluster.role=member,cluster.initToken=eyJhbGciOi | not a Selvedge cluster token
           cluster.edgeLabels={is-edge=true}  | add that label to the nodes
+          monitoring.podMonitor=true         | needs the Prometheus Operator
+          monitoring.rules=true              | has no PrometheusRule CRD
           connector.replicas=2               | connector.replicas must be 1
           cluster.fabricCIDR=100.71/16a      | which is not a CIDR
           profile=production                 | cluster.authorityNode is missing
@@ -292,6 +294,20 @@ class ChartIT {
       assertThat(cluster.kubectl("get", "fabric/shop", "-ojsonpath={.spec.connectors}"))
           .isEqualTo("[{\"node\":\"till\"}]");
     }
+  }
+
+  @Test
+  void servesMetricsWithoutPrometheusOperator() throws Exception {
+    assertThat(
+            helmOrFail(
+                "helm4",
+                "template",
+                CHART,
+                REQUIRED_VALUES,
+                CIDR_VALUES,
+                "--set=monitoring.metrics=true"))
+        .contains("metrics.cloud-port=7951", "metrics: true")
+        .doesNotContain("monitoring.coreos.com");
   }
 
   @Test

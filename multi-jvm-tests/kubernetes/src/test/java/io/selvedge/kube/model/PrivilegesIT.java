@@ -52,6 +52,7 @@ class PrivilegesIT {
                 "template",
                 ROOT.resolve("deploy/chart").toString(),
                 "--namespace=selvedge",
+                "--api-versions=monitoring.coreos.com/v1/PodMonitor",
                 "--values=" + ROOT.resolve("deploy/chart/profiles/production.yaml"),
                 "--set=cluster.name=a,cluster.connectorNode=cloud1,cluster.authorityNode=cloud2",
                 "--set=cluster.connectorPublicAddresses={203.0.113.9}",

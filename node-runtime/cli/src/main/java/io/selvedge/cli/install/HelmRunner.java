@@ -91,6 +91,9 @@ final class HelmRunner implements AutoCloseable {
   void validate(PackagedChart chart, JsonNode values, String kubernetesVersion)
       throws IOException, InterruptedException {
     var arguments = new ArrayList<>(List.of("template", "--kube-version=" + kubernetesVersion));
+    // Only the deployment can check that the cluster has these CRDs.
+    arguments.add("--api-versions=monitoring.coreos.com/v1/PodMonitor");
+    arguments.add("--api-versions=monitoring.coreos.com/v1/PrometheusRule");
     arguments.addAll(releaseArguments(chart, values));
     run(arguments);
   }
