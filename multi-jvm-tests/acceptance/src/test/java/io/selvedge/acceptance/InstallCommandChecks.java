@@ -94,7 +94,7 @@ record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path h
     assertThat(selvedge("connectivity test --junit-file connectivity.xml"))
         .containsPattern("connector-edge +edge1 +cloud1( +passed){4} +- +passed")
         .containsPattern("no-community +edge3 +edge1( +-){4} +passed")
-        .contains("skipped relayed");
+        .doesNotContain("skipped relayed");
     assertThat(home.resolve("connectivity.xml")).content().contains("failures=\"0\"");
 
     // Only the port of the test's servers is blocked, so the fabric still looks healthy.

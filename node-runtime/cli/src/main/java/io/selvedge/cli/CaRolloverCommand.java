@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.CaRollover;
@@ -81,13 +82,17 @@ final class CaRolloverCommand extends CliCommand {
       }
       Thread.sleep(POLL_INTERVAL);
     }
-    return done(
-        "CA rollover complete: all nodes have certificates from the new CA"
-            + " and trust only that CA",
-        "existing backups contain the old CA; create a new backup: selvedge"
-            + " authority export --with-key FILE",
-        "existing invitations and the output of 'selvedge invite --tokens'"
-            + " refer to the old CA; create them again");
+    var complete =
+        "CA rollover complete: all nodes have certificates from the new CA and trust only that CA";
+    var backup = "existing backups contain the old CA; create a new backup: ";
+    // On Kubernetes, the operator replaces the invitations.
+    return NodeSocketClient.runsInPod()
+        ? done(complete, backup + "selvedge backup FILE")
+        : done(
+            complete,
+            backup + "selvedge authority export --with-key FILE",
+            "existing invitations and the output of 'selvedge invite --tokens' refer to the old CA;"
+                + " create them again");
   }
 
   private static String describe(CaRollover.RolloverStep step) {

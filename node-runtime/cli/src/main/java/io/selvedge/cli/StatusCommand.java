@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -65,8 +66,6 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
 
   private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
 
-  private boolean hasStarted;
-
   StatusCommand() {
     this(STARTUP_WAIT);
   }
@@ -97,15 +96,14 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
 
   private String firstError() throws IOException {
     var api = liveApi().orElseThrow();
-    // The checks know nothing about the missing nodes until the authority has started.
-    hasStarted =
-        hasStarted
-            || !Json.fromTree(api.get(new RequestUri("/v1/status", Map.of())), StatusReply.class)
-                .nodes()
-                .isEmpty();
-    return hasStarted
-        ? api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class).firstError()
-        : "the authority has not admitted a node yet";
+    // The status comes from the audit log, which lags after a start or a restore.
+    var status = Json.fromTree(api.get(new RequestUri("/v1/status", Map.of())), StatusReply.class);
+    var health = api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class);
+    var unlisted = new TreeSet<>(health.nodesByName().keySet());
+    status.nodes().forEach(node -> unlisted.remove(node.name()));
+    return unlisted.isEmpty() || !health.firstError().isEmpty()
+        ? health.firstError()
+        : "the audit log does not list %s yet".formatted(unlisted.first());
   }
 
   /**

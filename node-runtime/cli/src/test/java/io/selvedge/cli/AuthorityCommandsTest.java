@@ -5,6 +5,8 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
@@ -16,6 +18,10 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.EspSelection;
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
@@ -201,6 +207,33 @@ class AuthorityCommandsTest {
     commandLine = args -> NodeMain.commandLine(subcommands, args);
     assertThat(run("status")).isEqualTo(ExitCode.UNREACHABLE.code());
     assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
+  }
+
+  @Test
+  void statusWaitsUntilAuditLogListsEveryNode() throws IOException {
+    for (var node : List.of("edge1", "cloud1")) {
+      socket.close();
+      var sample =
+          Json.write(SampleAuditHistory.diagnosticsReply(new DiagnosticsRequest.Checks(null)));
+      var body = (ObjectNode) new ObjectMapper().readTree(sample).get("body");
+      var healthy = ((ObjectNode) body.at("/nodes/0")).put("node", node);
+      body.putArray("nodes").add(healthy);
+      var health = Json.fromTree(Json.parse(body.toString()), FabricHealth.class);
+      open(
+          new AuditApi(
+              history.trail(),
+              InstantSource.fixed(SampleAuditHistory.END),
+              SampleAuditHistory::liveStatus,
+              request ->
+                  request instanceof DiagnosticsRequest.Checks
+                      ? ApiResponse.ok(health)
+                      : SampleAuditHistory.diagnosticsReply(request)));
+
+      assertThat(run("status", "--wait", "--timeout=1s") == 0)
+          .as("%s", err)
+          .isEqualTo(node.equals("edge1"));
+    }
+    assertThat(err.toString()).contains("the audit log does not list cloud1 yet");
   }
 
   @Test

@@ -41,6 +41,7 @@ public final class ConnectivityCommand extends CommandGroup {
         "Start test pods and check every kind of path that exists in the cluster.",
         "Checks pod to pod traffic, Services, DNS, the MTU, isolation and network policies."
             + " The pods run in a temporary namespace, which is deleted afterwards.",
+        "With -o wide, also lists the kinds of path that were not tested, and why.",
         "Exits with 1 if a check fails or if no check applies."
       },
       footer = {

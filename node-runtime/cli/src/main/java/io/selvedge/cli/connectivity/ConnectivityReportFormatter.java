@@ -3,6 +3,7 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,8 +86,7 @@ record ConnectivityReportFormatter(
 
   private String skipped() {
     var text = new StringBuilder();
-    var skipped = results.stream().filter(each -> each.outcome() == Outcome.SKIPPED).toList();
-    group(skipped, CheckResult::message)
+    group(skippedChecks(), CheckResult::message)
         .forEach((reason, same) ->
             text.append(
                 "skipped %s: %s\n"
@@ -108,6 +108,15 @@ record ConnectivityReportFormatter(
     return text.toString();
   }
 
+  /** Omits the kinds of path that the cluster lacks, unless the output is wide. */
+  private List<CheckResult> skippedChecks() {
+    return results.stream()
+        .filter(each -> each.outcome() == Outcome.SKIPPED)
+        .filter(each ->
+            !each.from().isEmpty() || Terminal.isWide() || count(Outcome.SKIPPED) == results.size())
+        .toList();
+  }
+
   private static String skippedSubject(CheckResult result) {
     return result.from().isEmpty()
         ? result.path().toString()
@@ -125,7 +134,7 @@ record ConnectivityReportFormatter(
         .formatted(
             count(Outcome.PASSED),
             count(Outcome.FAILED),
-            count(Outcome.SKIPPED),
+            skippedChecks().size(),
             duration.toSeconds());
   }
 

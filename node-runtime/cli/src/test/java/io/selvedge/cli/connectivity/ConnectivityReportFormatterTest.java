@@ -5,6 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.json.Json;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.StringReader;
@@ -49,6 +50,14 @@ class ConnectivityReportFormatterTest {
   }
 
   @Test
+  void listsAbsentPathsOnlyOnRequestOrIfNothingRan() {
+    assertThat(report(PASSED, SKIPPED).text()).doesNotContain("relayed");
+    assertThat(Terminal.formatWide(report(PASSED, SKIPPED)::text))
+        .contains("skipped relayed: no relay", "1 were skipped");
+    assertThat(report(SKIPPED).text()).contains("skipped relayed: no relay");
+  }
+
+  @Test
   void textNamesFailuresWithTheNextCommand() {
     assertThat(report(PASSED, FAILED, SKIPPED).text())
         .isEqualTo(
@@ -56,14 +65,13 @@ class ConnectivityReportFormatterTest {
             PATH  FROM  TO  POD     MTU
             lan   e1    e2  passed  FAILED
 
-            skipped relayed: no relay
             skipped the node e9: it is cordoned
 
             ! e1 to e2 (lan):
               - mtu: bulk transfer: <a & "b"> [2J
               to find the cause, run: selvedge --context a why-not e1 e2
 
-            1 checks passed, 1 failed and 1 were skipped in 7 s
+            1 checks passed, 1 failed and 0 were skipped in 7 s
             """);
   }
 

@@ -34,7 +34,8 @@ public record AgentPod(
   /** The reason why a container is not running. */
   private record ContainerFailure(String message, int exitCode) {}
 
-  private static final int MAX_FAILURE_LENGTH = 200;
+  /** Leaves room for the longest termination message of a kubelet. */
+  private static final int MAX_FAILURE_LENGTH = 4_200;
 
   /** The exit code of an entrypoint that found no valid keys on the host. */
   private static final int NOT_ENROLLED = 78;
@@ -105,18 +106,14 @@ public record AgentPod(
             "exited with code %d: %s"
                 .formatted(
                     terminated.path("exitCode").asInt(),
-                    terminated
-                        .path("message")
-                        .asText()
-                        .strip()
-                        .lines()
-                        .reduce("", (_, last) -> last));
+                    terminated.path("message").asText().strip().replaceAll("\\s*\\R\\s*", " | "));
       } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
         message = reason + ": " + status.at("/state/waiting/message").asText();
       }
       if (!message.isEmpty()) {
         return new ContainerFailure(
-            Texts.truncate(message, MAX_FAILURE_LENGTH), terminated.path("exitCode").asInt());
+            Texts.truncate(message.replaceAll("\\p{Cc}", " "), MAX_FAILURE_LENGTH),
+            terminated.path("exitCode").asInt());
       }
     }
     return new ContainerFailure("", 0);

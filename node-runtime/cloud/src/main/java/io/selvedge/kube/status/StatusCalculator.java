@@ -277,7 +277,7 @@ record StatusCalculator(
   private StatusCondition split(String name, Intent intent, FabricHealth poll) {
     var worst =
         new StatusCondition(
-            Status.FALSE,
+            parts(name, intent).isEmpty() ? Status.FALSE : Status.TRUE,
             "NoTunnels",
             "no tunnels are needed: no two selected edges have the same value of the label");
     var severity = List.of(Status.TRUE, Status.UNKNOWN, Status.FALSE);

@@ -221,10 +221,17 @@ class StatusCalculatorTest {
             + " splitBy: %s } }";
     fabric.add(LINE, community.formatted("shop"));
     assertThat(fabric.healthCondition(LINE).reason()).isEqualTo("NoTunnels");
+    assertThat(fabric.healthCondition(LINE).status())
+        .as("no edge is selected")
+        .isEqualTo(Status.FALSE);
 
     label(1, "a");
-    label(2, "a");
     label(3, "b");
+    assertThat(fabric.healthCondition(LINE).status())
+        .as("one edge per shop")
+        .isEqualTo(Status.TRUE);
+
+    label(2, "a");
     fabric.report("node1", 3, "node2");
     assertThat(fabric.healthCondition(LINE).tunnels()).isEqualTo(new TunnelCount(1, 0));
     assertThat(fabric.healthCondition(LINE).message()).contains("between node1 and node2;");

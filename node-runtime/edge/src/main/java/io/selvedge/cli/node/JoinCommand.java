@@ -162,7 +162,7 @@ public final class JoinCommand extends CliCommand {
           "%s already exists and was not changed; it must contain: %s".formatted(config, settings));
     }
     // The operator sets this variable in each pod, whose entry point starts the node agent.
-    if (System.getenv("SELVEDGE_COMPONENT") == null) {
+    if (!NodeSocketClient.runsInPod()) {
       next.add("to start the node at each boot: selvedge node install --config " + config);
     }
     return next;

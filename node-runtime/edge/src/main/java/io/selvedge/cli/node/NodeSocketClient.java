@@ -30,9 +30,6 @@ public final class NodeSocketClient implements FabricQueryClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String SOCKET_ENV = "SELVEDGE_SOCKET";
 
-  /** A variable that the chart sets in every pod that runs a node agent. */
-  private static final String POD_ENV = "SELVEDGE_COMPONENT";
-
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -53,7 +50,12 @@ public final class NodeSocketClient implements FabricQueryClient {
   private final boolean isInPod;
 
   public NodeSocketClient() {
-    this(NodeSettings.DEFAULT_FILE, System.getenv(POD_ENV) != null);
+    this(NodeSettings.DEFAULT_FILE, runsInPod());
+  }
+
+  /** Returns whether this process runs in the pod of a node agent. The chart sets the variable. */
+  public static boolean runsInPod() {
+    return System.getenv("SELVEDGE_COMPONENT") != null;
   }
 
   /**

@@ -160,11 +160,13 @@ public final class SupportBundleCommand extends CliCommand {
         outputOf(host, "sysctl", "-a", "-r", "forward|rp_filter|accept_ra$|conntrack_(max|count)"));
     sources.put("host/sockets.txt", outputOf(host, "ss", "-tulnp"));
 
-    sources.put(
-        "node.log",
-        log == null
-            ? outputOf(host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager")
-            : () -> BoundedFileReader.tail(log, LOG_MAX));
+    if (log != null) {
+      sources.put("node.log", () -> BoundedFileReader.tail(log, LOG_MAX));
+    } else if (!NodeSocketClient.runsInPod()) {
+      sources.put(
+          "node.log",
+          outputOf(host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
+    }
     var flights = settings.dataDir().resolve(FlightRecordWriter.DIRECTORY);
     for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
       sources.put(
