@@ -17,6 +17,7 @@ import akka.cluster.typed.Cluster;
 import akka.cluster.typed.JoinSeedNodes;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.ExceptionLoggingScheduler;
@@ -52,6 +53,8 @@ public final class AkkaClusterManager implements AutoCloseable {
   public static final String SYSTEM = "selvedge";
 
   private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterManager.class);
+  private final FailureReporter failure =
+      new FailureReporter("akka-cluster", "restart the node agent");
 
   /**
    * The time after which a terminating actor system is considered stuck. Artery needs about one
@@ -269,10 +272,8 @@ public final class AkkaClusterManager implements AutoCloseable {
     try (var _ = new ServerSocket(0, 1, settings.fabricAddress().toInetAddress())) {
       LOG.debug("fabric address {} is available", settings.fabricAddress());
     } catch (IOException notYet) {
-      LOG.warn(
-          "cannot start the Akka actor system on {} yet: {}",
-          settings.fabricAddress(),
-          notYet.getMessage());
+      // The reconciler adds the address, and raises a fault if that fails.
+      LOG.debug("the fabric address is not available yet", notYet);
       startLater();
       return;
     }
@@ -301,7 +302,7 @@ public final class AkkaClusterManager implements AutoCloseable {
       onThread(() -> startComponent(current));
     } catch (RuntimeException failed) {
       // Retry on any startup failure, such as a port in use or missing key stores.
-      LOG.warn("failed to start the Akka actor system on {}", settings.fabricAddress(), failed);
+      failure.retrying("failed to start the Akka actor system", failed);
       startLater();
     }
   }
@@ -335,8 +336,9 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
     try {
       component.startOn(current.system());
+      failure.clear();
     } catch (RuntimeException failed) {
-      LOG.warn("failed to start the cluster component; restarting the actor system", failed);
+      failure.occurred("failed to start a component of the Akka cluster", failed);
       terminate();
     }
   }
@@ -508,7 +510,7 @@ public final class AkkaClusterManager implements AutoCloseable {
    */
   private void forceStop(RunningActorSystem terminating) {
     if (terminating.equals(running)) {
-      LOG.warn("the Akka actor system did not terminate in time; forcing remoting to stop");
+      LOG.info("the Akka actor system did not terminate in time; forcing remoting to stop");
       terminating
           .system()
           .classicSystem()

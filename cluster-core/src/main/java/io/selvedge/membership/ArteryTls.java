@@ -4,6 +4,7 @@ package io.selvedge.membership;
 
 import akka.actor.ActorSystem;
 import akka.remote.artery.tcp.SSLEngineProvider;
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,8 +12,6 @@ import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
@@ -22,7 +21,9 @@ import scala.Option;
  * name.
  */
 public final class ArteryTls implements SSLEngineProvider {
-  private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
+  private static final FailureReporter FORGERY =
+      new FailureReporter(
+          "forged-sender", "if this continues, revoke that node with 'selvedge revoke'");
 
   private final ActorSystem system;
   private final ReloadingTlsContext tls;
@@ -62,15 +63,12 @@ public final class ArteryTls implements SSLEngineProvider {
           for (var claimed : senders.read(plain)) {
             var authenticated = AkkaAddressConverter.of(peer);
             if (!claimed.equals(authenticated) && !mayForward.test(authenticated)) {
-              LOG.warn(
-                  "closing the Akka connection from {}, which sent a"
-                      + " message with a forged sender; if this continues,"
-                      + " revoke the node with 'selvedge revoke' on a cloud node",
-                  authenticated);
-              throw new SSLException(
+              var message =
                   "node "
                       + authenticated
-                      + " sent a message whose sender does not match its certificate");
+                      + " sent a message whose sender does not match its certificate";
+              FORGERY.occurred(message, null);
+              throw new SSLException(message);
             }
           }
         });

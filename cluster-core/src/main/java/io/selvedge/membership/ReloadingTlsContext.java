@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Supplies a TLS context that is reloaded when the node's key store changes. Call {@link #get} for
@@ -16,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * cannot be read, the last valid context remains in use. Thread-safe.
  */
 public final class ReloadingTlsContext implements Supplier<SSLContext> {
-  private static final Logger LOG = LoggerFactory.getLogger(ReloadingTlsContext.class);
+  private final FailureReporter failure =
+      new FailureReporter("tls-stores", "check the permissions of the file");
 
   private final TlsStores stores;
   private FileTime lastModified;
@@ -37,10 +37,9 @@ public final class ReloadingTlsContext implements Supplier<SSLContext> {
         context = TlsContexts.of(stores);
         lastModified = latest;
       }
+      failure.clear();
     } catch (IOException unreadable) {
-      LOG.warn(
-          "failed to reload the TLS stores; continuing with the previous certificate: {}",
-          unreadable.toString());
+      failure.occurred("failed to reload the certificate", unreadable);
     }
     return context;
   }

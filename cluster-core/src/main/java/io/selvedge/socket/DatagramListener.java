@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.socket;
 
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -71,7 +72,7 @@ public final class DatagramListener {
         LOG.atDebug().log("failed to receive a datagram: {}", failure.getMessage());
         LockSupport.parkNanos(RETRY_DELAY_NANOS);
       } catch (RuntimeException | Error unexpected) {
-        LOG.error("failed to handle a datagram", unexpected);
+        FailureReporter.bug("failed to handle a datagram", unexpected);
       }
     }
   }

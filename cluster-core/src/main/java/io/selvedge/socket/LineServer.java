@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.socket;
 
+import io.selvedge.failure.FailureReporter;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -47,6 +48,8 @@ public final class LineServer implements AutoCloseable {
   static final int CLIENTS_MAX = 32;
 
   private static final Logger LOG = LoggerFactory.getLogger(LineServer.class);
+  private static final FailureReporter FAILURE =
+      new FailureReporter("sockets", "restart the node agent");
   private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(10);
   private static final long RETRY_DELAY_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -171,10 +174,7 @@ public final class LineServer implements AutoCloseable {
         return;
       } catch (IOException | RuntimeException | Error failure) {
         permits.release();
-        LOG.atWarn()
-            .setCause(failure)
-            .addKeyValue("socket", path)
-            .log("failed to accept a client, retrying");
+        FAILURE.occurred("failed to accept a client", failure);
         LockSupport.parkNanos(RETRY_DELAY_NANOS);
       }
     }
@@ -195,7 +195,7 @@ public final class LineServer implements AutoCloseable {
     } catch (IOException disconnected) {
       LOG.debug("client disconnected or timed out", disconnected);
     } catch (RuntimeException | Error failure) {
-      LOG.atError().setCause(failure).addKeyValue("socket", path).log("failed to handle a request");
+      FailureReporter.bug("failed to handle a request", failure);
     } finally {
       permits.release();
     }

@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.persistence.ProjectionJdbcSession;
+import io.selvedge.failure.FailureReporter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +33,8 @@ import java.util.Optional;
  */
 final class AuditProjectionHandler
     extends JdbcHandler<List<EventEnvelope<Object>>, ProjectionJdbcSession> {
+  private static final FailureReporter FAILURE = FailureReporter.ofAuthority();
+
   private final ActorSystem<?> system;
   private final ObjectMapper json;
 
@@ -47,6 +50,17 @@ final class AuditProjectionHandler
 
   @Override
   public void process(ProjectionJdbcSession session, List<EventEnvelope<Object>> events)
+      throws Exception {
+    try {
+      record(session, events);
+      FAILURE.clear();
+    } catch (Exception failed) {
+      FAILURE.retrying("failed to write the audit log", failed);
+      throw failed;
+    }
+  }
+
+  private void record(ProjectionJdbcSession session, List<EventEnvelope<Object>> events)
       throws Exception {
     session.withConnection(connection -> {
       var recorder = new JdbcAuditRecorder(connection);

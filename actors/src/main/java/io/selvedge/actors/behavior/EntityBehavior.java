@@ -234,7 +234,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
               toForward,
               entity.receipt(after, command)));
     } else if (eventCount > 0) {
-      decision.problems().forEach(problem -> context.getLog().warn("{}", problem));
+      decision.problems().forEach(problem -> context.getLog().debug("{}", problem));
     }
   }
 

@@ -4,6 +4,7 @@ package io.selvedge.actors.persistence;
 
 import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.BackupWriter;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.socket.LineClient;
 import io.selvedge.socket.LineServer;
 import java.io.BufferedOutputStream;
@@ -43,10 +44,8 @@ final class BackupExportSocket {
     try {
       return LineServer.open(path(file), (header, out) -> serveBackup(reads, header, out));
     } catch (IOException | UnsupportedOperationException failed) {
-      LOG.warn(
-          "failed to open the journal's export socket; backups are not possible"
-              + " while this node is running",
-          failed);
+      new FailureReporter("backup", "restart the node agent")
+          .persists("backups are not possible while this node runs", failed);
       return null;
     }
   }

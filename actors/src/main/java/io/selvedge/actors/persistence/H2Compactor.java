@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
+import io.selvedge.failure.FailureReporter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -10,8 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.mvstore.MVStore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes the unused space in an H2 file reusable while the database is open.
@@ -22,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * grow to more than ten times the size of its data.
  */
 final class H2Compactor implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(H2Compactor.class);
+  private final FailureReporter failure =
+      new FailureReporter("journal-file", "check that the disk is writable and has free space");
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
   /** The percentage of the occupied space that should contain current data. */
@@ -72,8 +72,9 @@ final class H2Compactor implements AutoCloseable {
       while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && !store.isClosed()) {
         try {
           step();
+          failure.clear();
         } catch (RuntimeException failed) {
-          LOG.warn("failed to compact the journal file: {}", failed.toString());
+          failure.retrying("failed to compact the journal file", failed);
         }
       }
     } catch (InterruptedException interrupted) {

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
+import io.selvedge.failure.FailureReporter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks which cloud nodes are members of an Akka cluster, using heartbeats in their shared
@@ -25,7 +24,8 @@ public final class JdbcAkkaMemberHeartbeats {
    */
   private static final int MEMBER_TIMEOUT_SECONDS = 30;
 
-  private static final Logger LOG = LoggerFactory.getLogger(JdbcAkkaMemberHeartbeats.class);
+  private final FailureReporter failure = FailureReporter.ofAuthority();
+  private static final String UNREACHABLE = "failed to reach the database";
 
   private final DataSource database;
   private final CloudNodeCountCheck mode;
@@ -50,10 +50,9 @@ public final class JdbcAkkaMemberHeartbeats {
     }
     try (var connection = database.getConnection()) {
       heartbeat(connection);
+      failure.clear();
     } catch (SQLException unreachable) {
-      LOG.warn(
-          "failed to write the cluster membership heartbeat to the database: {}",
-          unreachable.getMessage());
+      failure.retrying(UNREACHABLE, unreachable);
     }
   }
 
@@ -68,8 +67,7 @@ public final class JdbcAkkaMemberHeartbeats {
     try (var connection = database.getConnection()) {
       return noOtherMembers(connection);
     } catch (SQLException unreachable) {
-      LOG.warn(
-          "failed to check the database for an existing cluster: {}", unreachable.getMessage());
+      failure.retrying(UNREACHABLE, unreachable);
       return false;
     }
   }
@@ -94,7 +92,7 @@ public final class JdbcAkkaMemberHeartbeats {
       return allowed;
     } catch (SQLException unreachable) {
       graceUntil = System.nanoTime() + HEARTBEAT_INTERVAL.multipliedBy(3).toNanos();
-      LOG.warn("failed to acquire the right to form a new cluster: {}", unreachable.getMessage());
+      failure.retrying(UNREACHABLE, unreachable);
       return false;
     }
   }

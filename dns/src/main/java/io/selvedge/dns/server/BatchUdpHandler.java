@@ -12,6 +12,7 @@ import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,7 +85,7 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
           admission.answer(in.read(i, admission.queryBuffer()), new QueryOrigin(peer, client));
         }
       } catch (RuntimeException bug) {
-        LOG.error("failed to answer a DNS query", bug);
+        FailureReporter.bug("failed to answer a DNS query", bug);
       }
     }
     reading = false;

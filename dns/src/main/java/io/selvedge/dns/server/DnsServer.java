@@ -10,6 +10,7 @@ import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
@@ -27,15 +28,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The DNS server of a node. It runs on its own thread and starts listening with the first call to
  * {@link #serve}. Thread-safe; only {@link #close} blocks.
  */
 public final class DnsServer implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
 
   private final Settings settings;
   private final BiConsumer<DnsServer, Status> watcher;
@@ -154,7 +152,7 @@ public final class DnsServer implements AutoCloseable {
       try {
         task.run();
       } catch (RuntimeException failed) {
-        LOG.error("a periodic task of the DNS server failed, and will run again", failed);
+        FailureReporter.bug("a periodic task of the DNS server failed", failed);
       }
     };
   }

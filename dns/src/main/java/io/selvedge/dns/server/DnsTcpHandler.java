@@ -13,6 +13,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.ScheduledFuture;
 import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -20,15 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are
  * sent as they become ready. Reading pauses while the client does not read its responses.
  */
 final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQueryOrigin {
-  private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
   private static final int QUERY_MAX = 4_096;
 
   private final DnsClientAccessControl admission;
@@ -161,11 +159,9 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQueryOrigin
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    (cause instanceof IOException || cause instanceof UncheckedIOException
-            ? LOG.atDebug()
-            : LOG.atError())
-        .setCause(cause)
-        .log("closing a DNS TCP connection after an error");
+    if (!(cause instanceof IOException || cause instanceof UncheckedIOException)) {
+      FailureReporter.bug("failed to answer a DNS query", cause);
+    }
     var _ = context.close();
   }
 

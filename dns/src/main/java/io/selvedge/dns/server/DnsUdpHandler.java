@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
 import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
@@ -45,9 +46,11 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
   /** Logs an error, such as a missing route to a client, and leaves the socket open. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
-        .setCause(cause)
-        .log("failed to answer a DNS query");
+    if (cause instanceof IOException) {
+      LOG.debug("failed to answer a DNS query", cause);
+    } else {
+      FailureReporter.bug("failed to answer a DNS query", cause);
+    }
   }
 
   private record QueryOrigin(

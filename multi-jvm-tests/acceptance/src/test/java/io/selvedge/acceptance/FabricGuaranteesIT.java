@@ -173,6 +173,26 @@ class FabricGuaranteesIT extends SharedDemoLab {
     assertThat(fabric.operations()).isEqualTo(before);
   }
 
+  @Test
+  @Order(5)
+  void logsNoWarningWhenAgentsRestart() {
+    var before = fabric.loggedWarnings();
+    for (var node : List.of("edge1", "cloud1")) {
+      var process = fabric.lab().process(node);
+      var agent = ProcessHandle.of(process.pid().orElseThrow()).orElseThrow();
+      agent.destroy();
+      assertThat(Await.until(TIMEOUT, () -> process.pid().isEmpty())).isTrue();
+      process.start();
+      fabric.awaitStable();
+      assertThat(Await.until(TIMEOUT, FabricGuaranteesIT::allSeeAllUp)).isTrue();
+    }
+
+    assertThat(fabric.loggedWarnings()).isEqualTo(before);
+    assertThat(fabric.lab().process("edge2").logTail(Integer.MAX_VALUE))
+        .isNotEmpty()
+        .noneMatch(line -> line.matches("\\S+ INFO +(a|akka)\\..*"));
+  }
+
   private static boolean hasRestartedCluster(String node, long killed) {
     return fabric.status(node).document().get("uptimeSeconds") instanceof Map<?, ?> uptimes
         && uptimes.get("cluster") instanceof Number seconds

@@ -121,6 +121,7 @@ class HelmIT {
     var commands = new InstallCommandChecks(session, progress, home);
     commands.createWorkstation();
     assertThat(commands.install()).contains("3 of 3 nodes are healthy", "were not awaited: edge3");
+    assertLogsHaveNoWarning("cloud1", "edge1", "edge2");
     sh("kubectl label node edge2 ring=canary && kubectl label node edge3 ring=remote");
     await()
         .atMost(TIMEOUT)
@@ -150,6 +151,7 @@ class HelmIT {
               withoutEdge3)
           .doesNotContain("delete configmap");
       assertThat(nodesWithImage(":next")).containsExactly("cloud1", "edge1", "edge2");
+      assertLogsHaveNoWarning("cloud1", "edge1", "edge2");
 
       var start = Instant.now();
       assertThat(commands.selvedge("upgrade --tag nxet --timeout 60s", 1))
@@ -585,8 +587,17 @@ class HelmIT {
             .toList());
   }
 
-  private void runOnHost(String node, String line) {
-    ProcessRunner.runOrThrow(
+  private void assertLogsHaveNoWarning(String... nodes) {
+    for (var node : nodes) {
+      assertThat(runOnHost(node, "cat /var/log/pods/selvedge_*/node/*.log"))
+          .as(node)
+          .contains(" INFO ")
+          .doesNotContain(" WARN ", " ERROR ", "selvedge invite", "manual cluster");
+    }
+  }
+
+  private String runOnHost(String node, String line) {
+    return ProcessRunner.runOrThrow(
         List.of(
             "nsenter",
             "--mount",

@@ -397,6 +397,16 @@ final class LabUnderTest implements AutoCloseable {
     }
   }
 
+  /** Returns the warnings and errors that the nodes have logged since the lab started. */
+  List<String> loggedWarnings() {
+    return lab().topology().nodes().stream()
+        .flatMap(node ->
+            lab().process(node.name()).logTail(Integer.MAX_VALUE).stream()
+                .filter(line -> line.matches("\\S+ (WARN|ERROR) .*"))
+                .map(line -> node.name() + ": " + line))
+        .toList();
+  }
+
   @Override
   public void close() {
     try {

@@ -44,6 +44,7 @@ class OfflineSiteIT {
       fabric.awaitStable();
       eventually(() ->
           assertThat(run(fabric, "get", "sites").out()).containsPattern("plant-a +healthy +2/2"));
+      assertThat(fabric.loggedWarnings()).as("a clean start").isEmpty();
       var cut = Instant.now().toString();
       fabric.lab().cut(NetworkPartition.of("plant-a", null));
 

@@ -14,6 +14,7 @@ import akka.http.javadsl.model.headers.TlsSessionInfo;
 import akka.japi.function.Function;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.json.Json;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.TlsContexts;
@@ -28,8 +29,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves the authority API over HTTPS on a cloud node's fabric address. Client and server both
@@ -37,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * Akka cluster and stops with its actor system.
  */
 public final class AuthorityApi implements AkkaClusterComponent {
-  private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
+  private final FailureReporter failure =
+      new FailureReporter("api", "stop the process that uses the port");
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
@@ -95,12 +95,10 @@ public final class AuthorityApi implements AkkaClusterComponent {
   public void startOn(akka.actor.typed.ActorSystem<?> system) {
     bind(system.classicSystem())
         .whenComplete((binding, failed) -> {
-          if (failed != null) {
-            LOG.error(
-                "failed to bind the authority API to {} port {}," + " retrying: {}",
-                address,
-                port,
-                failed.getMessage());
+          if (failed == null) {
+            failure.clear();
+          } else {
+            failure.retrying("the authority API cannot listen on port " + port, failed);
             var _ =
                 system
                     .scheduler()

@@ -11,6 +11,7 @@ import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
@@ -56,6 +57,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IntentController implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
+  private final FailureReporter failure = FailureReporter.ofAuthority();
   private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
   /**
@@ -289,11 +291,11 @@ final class IntentController implements AutoCloseable {
 
   private void run() {
     var wait = Duration.ZERO;
-    var lastError = "";
+    boolean succeeded = true;
     long resendAt = Long.MAX_VALUE;
     try {
       while (true) {
-        awaitChange(wait, lastError.isEmpty());
+        awaitChange(wait, succeeded);
         wakeUps.drainPermits();
         if (uptimeNanos() > resendAt) {
           resendAt = Long.MAX_VALUE;
@@ -308,7 +310,8 @@ final class IntentController implements AutoCloseable {
           }
           updateStatus();
           wait = nextRunDelay();
-          lastError = "";
+          succeeded = true;
+          failure.clear();
         } catch (IntentReconciler.NoReplyException
             | TimeoutException
             | ExecutionException
@@ -316,10 +319,8 @@ final class IntentController implements AutoCloseable {
             | RuntimeException
             | StackOverflowError
             | OutOfMemoryError e) {
-          if (!lastError.equals(e.toString())) {
-            lastError = e.toString();
-            LOG.info("failed to reconcile the desired state, retrying: {}", lastError);
-          }
+          succeeded = false;
+          failure.retrying("failed to apply the desired state", e);
           lossCheck.invalidate();
           wait = RETRY_DELAY;
           resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
@@ -521,6 +522,8 @@ final class IntentController implements AutoCloseable {
     var progress = new Progress(deliveredHash, deliveredKeys, List.copyOf(now));
     if (!progress.equals(lastProgress)) {
       lastProgress.problems().forEach(now::remove);
+      // Every new node passes through this state.
+      now.removeIf(each -> each.code().equals(NodeEntity.NOT_JOINED));
       now.forEach(each -> LOG.warn("{}", each));
       lastProgress = progress;
       listener.accept(progress);

@@ -8,6 +8,7 @@ import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.actors.site.SiteEvent.Status;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Intent;
 import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.replication.trust.View;
@@ -23,8 +24,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes the outages of sites to the audit log while they last. Runs until interrupted.
@@ -41,7 +40,7 @@ record OutageMonitor(
     Consumer<OfflineEdges> listener,
     BiConsumer<OfflineEdges, Set<String>> revoker)
     implements Runnable {
-  private static final Logger LOG = LoggerFactory.getLogger(OutageMonitor.class);
+  private static final FailureReporter FAILURE = FailureReporter.ofAuthority();
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(10);
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
@@ -59,9 +58,10 @@ record OutageMonitor(
         Thread.sleep(pause);
         try {
           pause = check(lost, Instant.now());
+          FAILURE.clear();
         } catch (RuntimeException failed) {
           pause = MIN_INTERVAL;
-          LOG.warn("failed to record outages, and will retry: {}", failed.toString());
+          FAILURE.retrying("failed to record outages", failed);
         }
       }
     } catch (InterruptedException interrupted) {

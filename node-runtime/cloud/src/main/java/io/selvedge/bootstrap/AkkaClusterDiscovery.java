@@ -11,6 +11,7 @@ import akka.management.cluster.bootstrap.JoinOtherSeedNodes;
 import akka.management.cluster.bootstrap.JoinSelf;
 import akka.management.cluster.bootstrap.KeepProbing;
 import akka.management.cluster.bootstrap.SeedNodesObservation;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.membership.AkkaAddressConverter;
 import io.selvedge.model.IpAddress;
 import java.time.Duration;
@@ -19,17 +20,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Searches for the Akka cluster on behalf of one actor system. Supplies the contact points to
  * probe, and decides from their responses whether to join a cluster, form one or continue probing.
  */
 final class AkkaClusterDiscovery {
-  private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterDiscovery.class);
-  private static final Duration WARN_AFTER = Duration.ofSeconds(10);
+  private static final FailureReporter FAILURE = FailureReporter.ofAuthority();
 
   private final Cluster cluster;
   private final IpAddress self;
@@ -38,7 +35,6 @@ final class AkkaClusterDiscovery {
   private final BooleanSupplier claim;
   private final long startNanos = System.nanoTime();
   private Set<Address> joining = Set.of();
-  private @Nullable SeedElection lastLogged;
 
   AkkaClusterDiscovery(
       ActorSystem system, IpAddress self, CloudNodeDiscoverySources peers, BooleanSupplier claim) {
@@ -47,6 +43,10 @@ final class AkkaClusterDiscovery {
     this.peers = peers;
     this.pods = new CloudPodDiscovery(system, peers);
     this.claim = claim;
+    cluster.registerOnMemberUp(() -> {
+      FAILURE.clear();
+      pods.failure.clear();
+    });
   }
 
   /**
@@ -96,11 +96,10 @@ final class AkkaClusterDiscovery {
         answer -> responding.add(AkkaAddressConverter.parse(answer.contactPoint().host())));
     var election = new SeedElection(self, known, peers.onHosts(pods.addresses()), responding);
     var waited = Duration.ofNanos(System.nanoTime() - startNanos);
-    if (waited.compareTo(WARN_AFTER) > 0 && !election.equals(lastLogged)) {
-      LOG.warn(
-          "no Akka cluster formed yet: known cloud nodes {}, responding {}", known, responding);
-      lastLogged = election;
-    }
+    FAILURE.retrying(
+        "no Akka cluster has formed; of the cloud nodes %s, %s respond"
+            .formatted(known, responding),
+        null);
     return election.isElected(waited) && claim.getAsBoolean();
   }
 }

@@ -7,6 +7,7 @@ import akka.discovery.ServiceDiscovery;
 import akka.discovery.kubernetes.KubernetesApiServiceDiscovery;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -19,8 +20,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the addresses of the running cloud node pods, using Akka's Kubernetes API discovery.
@@ -30,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * therefore run in the background, and callers never wait. Thread-safe.
  */
 final class CloudPodDiscovery {
-  private static final Logger LOG = LoggerFactory.getLogger(CloudPodDiscovery.class);
+  final FailureReporter failure =
+      new FailureReporter("discovery", "check that the service account of this pod may list pods");
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(3);
   private static final int FILE_MAX = 1024 * 1024;
   private static final String TOKEN = "token";
@@ -42,7 +42,6 @@ final class CloudPodDiscovery {
   private volatile Set<IpAddress> addresses = Set.of();
   private @Nullable ServiceDiscovery discovery;
   private String credentials = "";
-  private String lastError = "";
 
   /**
    * Creates the tracker.
@@ -87,10 +86,12 @@ final class CloudPodDiscovery {
           resolved.getAddresses().stream()
               .map(pod -> IpAddress.parse(pod.host()))
               .collect(Collectors.toUnmodifiableSet());
-      lastError = "";
+      failure.clear();
     } catch (IOException | RuntimeException failed) {
       addresses = Set.of();
-      logOnce(Objects.requireNonNullElse(failed.getCause(), failed).toString());
+      failure.retrying(
+          "failed to list the pods of the cloud nodes",
+          Objects.requireNonNullElse(failed.getCause(), failed));
     } finally {
       lookupPermit.release();
     }
@@ -105,14 +106,5 @@ final class CloudPodDiscovery {
       credentials = now;
     }
     return discovery;
-  }
-
-  private void logOnce(String error) {
-    if (!error.equals(lastError)) {
-      LOG.warn(
-          "failed to list cloud node pods in Kubernetes, probing all known cloud" + " nodes: {}",
-          error);
-      lastError = error;
-    }
   }
 }

@@ -4,6 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.join.ClusterSetToken;
@@ -27,6 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterSetJoinLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSetJoinLoop.class);
+  private final FailureReporter failure =
+      new FailureReporter("cluster-join", "for details, run 'selvedge cluster list'");
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
   /** The delays stay below the rate at which the host blocks an address after failed requests. */
@@ -86,6 +89,7 @@ final class ClusterSetJoinLoop implements Runnable {
       var token = text.isEmpty() ? null : ClusterSetToken.parse(text);
       if (token == null || join.hasUsed(token)) {
         join.recordFailure("");
+        failure.clear();
       } else if (!clock.instant().isBefore(nextAttempt)) {
         try {
           join.join(token);
@@ -102,11 +106,12 @@ final class ClusterSetJoinLoop implements Runnable {
 
   private void report(String reason) {
     try {
-      if (!Thread.currentThread().isInterrupted() && join.recordFailure(reason)) {
-        LOG.warn("failed to join the cluster set, retrying: {}", reason);
+      if (!Thread.currentThread().isInterrupted()) {
+        failure.retrying("failed to join the cluster set: " + reason, null);
+        join.recordFailure(reason);
       }
     } catch (IOException unwritable) {
-      LOG.warn("failed to join the cluster set and to store the reason: {}", reason, unwritable);
+      LOG.debug("failed to store the reason", unwritable);
     }
   }
 }

@@ -15,6 +15,7 @@ import io.selvedge.kube.operator.ClusterSetTokenClient;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Texts;
 import io.selvedge.node.NodeAuthority;
 import java.io.IOException;
@@ -24,8 +25,6 @@ import java.util.Collection;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes tokens to the Cluster objects in Kubernetes, and passes the state of each cluster to the
@@ -39,7 +38,6 @@ record ClusterTokenAndStatusLoop(
     int port,
     ClusterSetTokenReconciler tokens)
     implements ControlLoop.Task {
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterTokenAndStatusLoop.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
   ControlLoop loop() {
@@ -82,9 +80,12 @@ record ClusterTokenAndStatusLoop(
 
   @Override
   public void reportFailure(@Nullable Throwable failure) {
-    if (failure != null) {
-      LOG.warn("failed to update the Cluster objects, retrying: {}", failure.getMessage());
-    }
+    host.problems()
+        .set(
+            "cluster-objects",
+            failure == null
+                ? null
+                : Problem.warning("failed to update the Cluster objects: " + failure.getMessage()));
   }
 
   @Override

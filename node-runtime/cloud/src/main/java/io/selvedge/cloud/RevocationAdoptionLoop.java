@@ -3,6 +3,7 @@
 package io.selvedge.cloud;
 
 import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -15,6 +16,8 @@ import org.slf4j.LoggerFactory;
 /** Adopts the prepared revocations that arrive by gossip. Runs until interrupted. */
 record RevocationAdoptionLoop(NodeEnrollment enrollment, Supplier<View> view) implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(RevocationAdoptionLoop.class);
+  private static final FailureReporter FAILURE =
+      new FailureReporter("revocations", "check that the disk is writable and has free space");
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
@@ -32,9 +35,10 @@ record RevocationAdoptionLoop(NodeEnrollment enrollment, Supplier<View> view) im
                 .forEach(node -> LOG.info("adopted the prepared revocation of {}", node));
           }
           checked = records;
+          FAILURE.clear();
           Thread.sleep(INTERVAL);
         } catch (IOException | RuntimeException failed) {
-          LOG.warn("failed to adopt a prepared revocation, and will retry: {}", failed.toString());
+          FAILURE.occurred("failed to adopt a prepared revocation", failed);
           Thread.sleep(RETRY_DELAY);
         }
       }

@@ -4,6 +4,7 @@ package io.selvedge.console;
 
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.api.JdkHttpServerLimits;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.socket.LineServer;
@@ -112,7 +113,8 @@ public final class ConsoleServer implements AutoCloseable {
         Thread.sleep(Long.MAX_VALUE);
       }
     } catch (IOException failed) {
-      LOG.error("failed to offer the console in {}: {}", directory, failed.toString());
+      new FailureReporter("console", "restart the node agent")
+          .persists("viewers cannot open the console", failed);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -131,17 +131,15 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
   }
 
   /**
-   * Stores why an automatic join failed, and returns whether the reason is new.
+   * Stores why an automatic join failed.
    *
    * @param reason the message, or an empty string to clear it
    */
-  public boolean recordFailure(String reason) throws IOException {
+  public void recordFailure(String reason) throws IOException {
     var text = Texts.truncate(reason, FAILURE_LENGTH_MAX);
-    if (text.equals(failure())) {
-      return false;
+    if (!text.equals(failure())) {
+      AtomicFile.write(file(FAILURE_FILE), text);
     }
-    AtomicFile.write(file(FAILURE_FILE), text);
-    return true;
   }
 
   private void requireUsable(ClusterSetToken token) throws IOException {

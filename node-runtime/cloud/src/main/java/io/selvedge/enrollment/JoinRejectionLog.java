@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -10,15 +11,14 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Logs rejected join requests with their reasons to {@code refused.log} in the authority directory.
  * The file is rotated at 1 MiB, and one older file is kept. Thread-safe.
  */
 final class JoinRejectionLog {
-  private static final Logger LOG = LoggerFactory.getLogger(JoinRejectionLog.class);
+  private final FailureReporter failure =
+      new FailureReporter("join-log", "check that the disk is writable and has free space");
   private static final long MAX_FILE_BYTES = 1024 * 1024;
 
   private final Path file;
@@ -41,8 +41,9 @@ final class JoinRejectionLog {
         Files.move(file, file.resolveSibling("refused.log.1"), StandardCopyOption.REPLACE_EXISTING);
       }
       Files.writeString(file, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      failure.clear();
     } catch (IOException failed) {
-      LOG.warn("failed to write to {}; rejected join request: {}", file, line);
+      failure.occurred("failed to record a rejected join request", failed);
     }
   }
 }

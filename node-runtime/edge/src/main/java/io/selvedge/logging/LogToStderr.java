@@ -9,9 +9,12 @@ import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.turbo.MDCFilter;
+import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import ch.qos.logback.core.spi.FilterReply;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
@@ -49,6 +52,11 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
     if (System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
+    configure(context, System.getProperty("selvedge.log", "WARN"));
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  static void configure(LoggerContext context, String levelName) {
     var simulated = new MDCFilter();
     simulated.setMDCKey("simulated");
     simulated.setValue("true");
@@ -77,8 +85,12 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
     stderr.setEncoder(encoder);
     stderr.start();
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-    root.setLevel(Level.toLevel(System.getProperty("selvedge.log"), Level.WARN));
     root.addAppender(stderr);
+    var level = Level.toLevel(levelName, Level.WARN);
+    root.setLevel(level);
+    if (level.equals(Level.INFO)) {
+      hideRoutineMessages(context, stderr);
+    }
     // Hikari warns whenever it instantiates a JDBC driver itself, which is how the H2 driver is
     // created.
     context.getLogger("com.zaxxer.hikari.util.DriverDataSource").setLevel(Level.ERROR);
@@ -91,6 +103,27 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
     // own discovery logs only when reachability changes.
     context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
     context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
-    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /**
+   * Limits libraries to warnings. Akka also warns whenever a member is starting, restarting or
+   * offline, which is normal here. Its downing decisions and TLS failures remain visible.
+   */
+  private static void hideRoutineMessages(LoggerContext context, Appender<ILoggingEvent> log) {
+    context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
+    context.getLogger("io.selvedge").setLevel(Level.INFO);
+    context.getLogger("akka.cluster").setLevel(Level.ERROR);
+    context.getLogger("akka.cluster.sbr").setLevel(Level.WARN);
+    context.getLogger("akka.remote").setLevel(Level.ERROR);
+    log.addFilter(
+        new Filter<>() {
+          @Override
+          public FilterReply decide(ILoggingEvent event) {
+            return event.getLoggerName().equals("akka.stream.Materializer")
+                    && event.getFormattedMessage().contains("StreamTcpException")
+                ? FilterReply.DENY
+                : FilterReply.NEUTRAL;
+          }
+        });
   }
 }

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.PodPinger;
 import io.selvedge.driver.ip.StalledConnectionAborter;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
@@ -64,6 +65,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AkkaClusterStarter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterStarter.class);
+  private final FailureReporter failure = FailureReporter.ofAuthority();
   private static final Backoff BACKOFF =
       Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
@@ -333,25 +335,19 @@ final class AkkaClusterStarter implements AutoCloseable {
   private void open(ActorRef<NodeGuardian.Message> guardian) {
     var provider = NodeAuthority.Provider.find().orElse(null);
     if (provider == null) {
-      LOG.error(
-          "this cloud node was started with an edge node's class path,"
-              + " which lacks the authority: run 'selvedge node install' again"
-              + " and restart the node");
+      new FailureReporter("authority", "run 'selvedge node install' again, and restart the node")
+          .persists("this cloud node was started with the class path of an edge", null);
       return;
     }
     var backoff = BACKOFF;
-    var lastError = "";
+
     while (!Thread.currentThread().isInterrupted()) {
       try {
         startWithAuthority(provider.open(settings, host(guardian)));
+        failure.clear();
         return;
       } catch (IOException | RuntimeException failed) {
-        var message = String.valueOf(failed.getMessage());
-        if (!message.equals(lastError)) {
-          LOG.error(
-              "cannot start the authority and the Akka cluster on this node yet: {}", message);
-          lastError = message;
-        }
+        failure.occurred("cannot start the authority", failed);
         LockSupport.parkNanos(backoff.pause().toNanos());
         backoff = backoff.doubled();
       }
@@ -432,10 +428,8 @@ final class AkkaClusterStarter implements AutoCloseable {
         updateSeeds(started, latest);
       }
     } catch (IOException unreadable) {
-      LOG.error(
-          "failed to start the Akka cluster because the TLS stores cannot be"
-              + " read: enroll the node again",
-          unreadable);
+      new FailureReporter("tls-stores", "enroll the node again")
+          .persists("failed to read the node's certificate", unreadable);
     }
   }
 

@@ -19,6 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.SecretFile;
 import io.selvedge.logging.LogToStderr;
 import io.selvedge.membership.EdgeSerializerConfig;
@@ -170,6 +171,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
           reporting.fault(fault.code(), fault.toString(), cleared);
           statusRegistry.notifyChange();
         });
+    FailureReporter.publishTo(statusRegistry.problems()::set);
     var ledger = new DriverOperationCounter(reporting::operation);
     var host = new CommandRunner(List.of());
     var pods = new PodPinger(host, new ProbePodNamespace(host, settings.probeNamespace()));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.Path;
@@ -100,7 +101,7 @@ public final class DirectoryWatcher implements AutoCloseable {
                 : POLL_INTERVAL.plus(POLL_DELAY_PER_FILE.multipliedBy(now.files().size())));
       }
     } catch (InterruptedException interrupted) {
-      LOG.atWarn().addKeyValue("directory", directory).log("directory watcher interrupted");
+      Thread.currentThread().interrupt();
     } catch (ClosedWatchServiceException closed) {
       LOG.atDebug().addKeyValue("directory", directory).log("directory watcher closed");
     } finally {
@@ -113,10 +114,7 @@ public final class DirectoryWatcher implements AutoCloseable {
       callback.run();
       return true;
     } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-      LOG.atError()
-          .addKeyValue("directory", directory)
-          .setCause(failed)
-          .log("directory watcher callback failed");
+      FailureReporter.bug("failed to read the changes of " + directory, failed);
       return false;
     }
   }

@@ -3,6 +3,7 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.intent.IntentObjectKind;
 import java.io.IOException;
@@ -18,6 +19,8 @@ import org.slf4j.LoggerFactory;
  */
 public record AcceptedResourceVersionFile(Path path) {
   private static final Logger LOG = LoggerFactory.getLogger(AcceptedResourceVersionFile.class);
+  private static final FailureReporter FAILURE =
+      new FailureReporter("resource-version", "check that the disk is writable and has free space");
   private static final int LENGTH_MAX = 32;
 
   /** Returns the file for the version up to which all changes of one kind were accepted. */
@@ -57,8 +60,9 @@ public record AcceptedResourceVersionFile(Path path) {
   void write(long version) {
     try {
       AtomicFile.write(path, version + "\n");
+      FAILURE.clear();
     } catch (IOException full) {
-      LOG.warn("failed to write {}: {}", path, full.getMessage());
+      FAILURE.persists("failed to write " + path, full);
     }
   }
 }

@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundServiceAccountToken;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
@@ -28,8 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Validates the tokens of joining nodes with the Kubernetes TokenReview API. Requests are sent one
@@ -39,7 +38,8 @@ public final class TokenReviews
     implements BoundServiceAccountToken.TokenReviewer,
         BoundServiceAccountToken.NodeLookup,
         AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
+  private final FailureReporter failure =
+      new FailureReporter("token-reviews", "check that this node reaches the API server");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
 
@@ -142,11 +142,16 @@ public final class TokenReviews
       throw new IOException("the cloud node is shutting down: retry later", interrupted);
     }
     try {
-      return request.apply(client());
+      var reply = request.apply(client());
+      failure.clear();
+      return reply;
     } catch (KubernetesClientException failed) {
       close(); // Reconnect on the next request, because the client's own token or the CA may
       // have been rotated.
-      LOG.warn("failed to review a token: {}", KubeApiConnectionConfig.describe(failed));
+      failure.occurred(
+          "failed to verify the token of a joining node: "
+              + KubeApiConnectionConfig.describe(failed),
+          null);
       throw new IOException(
           "failed to verify the token with Kubernetes (see the cloud"
               + " node's log): retry, or join with an invitation from 'selvedge"

@@ -3,6 +3,7 @@
 package io.selvedge.driver.icmp;
 
 import io.selvedge.driver.netlink.Poller;
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -11,15 +12,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The thread that runs all echo sessions of the process. It sleeps until a request or a timeout is
  * due, a reply arrives or a task is submitted.
  */
 final class EchoEventLoop {
-  private static final Logger LOG = LoggerFactory.getLogger(EchoEventLoop.class);
 
   private static @Nullable EchoEventLoop shared;
 
@@ -74,7 +72,7 @@ final class EchoEventLoop {
         sessions.removeIf(EchoSession::releaseIfStopped);
         advance();
       } catch (RuntimeException bug) {
-        LOG.error("unexpected exception in the thread that sends probes", bug);
+        FailureReporter.bug("unexpected exception in the thread that sends probes", bug);
       }
     }
   }
@@ -95,7 +93,7 @@ final class EchoEventLoop {
       } catch (IOException failed) {
         session.end(failed);
       } catch (RuntimeException bug) {
-        LOG.error("unexpected exception in a series of probes", bug);
+        FailureReporter.bug("unexpected exception in a series of probes", bug);
         session.end(new IOException("internal error, see the node's log: " + bug, bug));
       }
     }

@@ -5,6 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.netlink.Poller;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
@@ -22,9 +23,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Watches kernel netlink events and notifies listeners when Selvedge's network state may have
@@ -38,7 +36,8 @@ import org.slf4j.event.Level;
  * seconds.
  */
 public final class KernelMonitor implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
+  private final FailureReporter failure =
+      new FailureReporter("kernel-events", "restart the node agent");
 
   /**
    * The delay before listeners are notified, which merges the events of several consecutive
@@ -242,13 +241,14 @@ public final class KernelMonitor implements AutoCloseable {
   }
 
   private void supervise() {
-    for (boolean failed = false; !closed; failed = true) {
+    while (!closed) {
       try (var waiting = new Poller();
           var routes = Netlink.routingEvents(RoutingEventParser.GROUPS);
           var tables = new Netlink(Netlink.NFTABLES_GROUP)) {
         poller = waiting;
         routing.attach(routes);
         nftables.attach(tables);
+        failure.clear();
         try {
           listen(waiting, routes.descriptor(), tables.descriptor());
         } finally {
@@ -256,9 +256,7 @@ public final class KernelMonitor implements AutoCloseable {
           nftables.attach(null);
         }
       } catch (IOException | RuntimeException broken) {
-        LOG.atLevel(failed ? Level.DEBUG : Level.WARN)
-            .setCause(broken)
-            .log("failed to monitor kernel network events; resyncing every 5 s");
+        failure.occurred("failed to monitor the kernel's network events", broken);
         onRoutingEventsMissed();
         routeLossListeners.values().forEach(Runnable::run);
         onTableEventsMissed();

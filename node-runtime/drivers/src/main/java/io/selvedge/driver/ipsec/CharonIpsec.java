@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciCommandException;
 import io.selvedge.jvici.ViciMessage;
@@ -39,6 +40,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class CharonIpsec implements IpsecBackend, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CharonIpsec.class);
+  private final FailureReporter failure =
+      new FailureReporter("ike-connections", "check the keys of the peer");
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final List<String> EVENTS =
       List.of("ike-updown", "child-updown", "ike-rekey", "child-rekey");
@@ -271,6 +274,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     for (var resource : diff.remove()) {
       attempt(rejected, resource.key(), () -> remove(resource));
     }
+    if (skipped.isEmpty()) {
+      failure.clear();
+    }
     if (!rejected.isEmpty()) {
       throw new IOException(
           "the IKE daemon rejected %d of %d changes: %s"
@@ -278,7 +284,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
   }
 
-  /** Sends a command for a connection. A rejection is only logged for a remote cluster. */
+  /** Sends a command for a connection. For a remote cluster, a rejection is a warning. */
   private void call(String command, ViciMessage message, IpsecResource.Connection connection)
       throws IOException {
     try {
@@ -290,10 +296,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
       if (command.equals("load-conn")) {
         skipped.add(new LoadedConnection(connection.name()));
       }
-      LOG.warn(
-          "the IKE daemon rejected the connection to {}; check its key: {}",
-          connection.remoteId(),
-          rejection.getMessage());
+      failure.persists(
+          "the IKE daemon rejected the connection to " + connection.remoteId(), rejection);
     }
   }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,15 +11,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Truncates and reads the log of an IKE daemon. The log grows without limit, because the daemon
  * logs every exchange and every datagram from an unknown sender.
  */
 record CharonLog(CharonSettings settings) {
-  private static final Logger LOG = LoggerFactory.getLogger(CharonLog.class);
+  private static final FailureReporter FAILURE =
+      new FailureReporter("ike-log", "check that the disk is writable and has free space");
 
   /**
    * The size in bytes above which the IKE daemon's log is truncated to its last {@link
@@ -44,7 +44,7 @@ record CharonLog(CharonSettings settings) {
             log, ending.substring(ending.indexOf('\n') + 1), StandardOpenOption.TRUNCATE_EXISTING);
       }
     } catch (IOException failed) {
-      LOG.warn("failed to truncate {}: {}", log, failed.getMessage());
+      FAILURE.occurred("failed to truncate " + log, failed);
     }
   }
 

@@ -7,14 +7,13 @@ import io.selvedge.driver.netlink.Libc;
 import io.selvedge.driver.nft.NftTable;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the packets that wait in an IKE daemon with libipsec, whose own queues are unbounded.
@@ -27,7 +26,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class CharonQueueLimiter {
 
-  private static final Logger LOG = LoggerFactory.getLogger(CharonQueueLimiter.class);
+  private final FailureReporter overload =
+      new FailureReporter("ike-overload", "reduce the traffic, or give the node more CPU");
+  private static final FailureReporter SMALL_BUFFERS =
+      new FailureReporter("ike-buffers", "use Linux 5.6 or later, and grant CAP_SYS_PTRACE");
 
   /** More than the default queue of a network device, which is 1,000 packets. */
   private static final int SEND_BUFFER_BYTES = 4 << 20;
@@ -70,8 +72,7 @@ public final class CharonQueueLimiter {
     sampledAt = millis;
     if (overloaded) {
       long limit = Math.max(MIN_PACKETS_PER_SECOND, perSecond / 2);
-      LOG.warn(
-          "the IKE daemon is overloaded; limiting each UDP sender to {} packets per second", limit);
+      overload.occurred("the IKE daemon was overloaded, so busy UDP senders were limited", null);
       try (var nftables = new Nftables(commands)) {
         nftables.replace(table(limit));
       }
@@ -147,10 +148,13 @@ public final class CharonQueueLimiter {
       Libc.close(socket);
     }
     Libc.close(pidfd);
-    if (!enlarged) {
-      LOG.warn(
+    if (enlarged) {
+      SMALL_BUFFERS.clear();
+    } else {
+      SMALL_BUFFERS.persists(
           "failed to enlarge the send buffers of the IKE daemon, so a busy pod can delay all"
-              + " traffic on a slow uplink; this needs Linux 5.6 and CAP_SYS_PTRACE");
+              + " traffic",
+          null);
     }
   }
 }

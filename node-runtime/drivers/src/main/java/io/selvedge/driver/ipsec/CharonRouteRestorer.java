@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
@@ -34,6 +35,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class CharonRouteRestorer {
   private static final Logger LOG = LoggerFactory.getLogger(CharonRouteRestorer.class);
+  private final FailureReporter reporter =
+      new FailureReporter("ike-routes", "restart the node agent");
 
   private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
 
@@ -98,6 +101,7 @@ public final class CharonRouteRestorer {
     }
     try {
       var lost = restore(routed);
+      reporter.clear();
       if (!lost.isEmpty()) {
         var message =
             "restored missing routing state of the IKE daemon: %s"
@@ -106,7 +110,7 @@ public final class CharonRouteRestorer {
         onRepair.accept(message);
       }
     } catch (IOException failure) {
-      LOG.warn("failed to restore the IKE daemon's routes: {}", failure.getMessage());
+      reporter.occurred("failed to restore the IKE daemon's routes", failure);
     }
   }
 
@@ -173,7 +177,7 @@ public final class CharonRouteRestorer {
     }
     pendingRoutes = missing;
     if (!missing.isEmpty()) {
-      LOG.warn(
+      LOG.info(
           "{} routes of the IKE daemon are missing from table {};"
               + " prompting the daemon to reinstall them",
           missing.size(),

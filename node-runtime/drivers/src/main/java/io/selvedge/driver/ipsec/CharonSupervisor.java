@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class CharonSupervisor {
   private static final Logger LOG = LoggerFactory.getLogger(CharonSupervisor.class);
+  private final FailureReporter plugin =
+      new FailureReporter("esp-plugin", "check the daemon's log, and restart the IKE daemons");
 
   /**
    * The timeout for checking whether the daemon responds. It is short because an earlier call has
@@ -233,13 +236,15 @@ public final class CharonSupervisor {
     var reason = "the host's strongSwan lacks the ESP plugin of the container images";
     if (!settings.isHostDaemon() || settings.checkoutPlugin() != null) {
       try {
-        return launcher.launch(esp);
+        var started = launcher.launch(esp);
+        plugin.clear();
+        return started;
       } catch (IOException failure) {
         if (process() != null) {
           throw failure; // The daemon is only slow to start.
         }
         reason = "the ESP plugin failed to start: " + log().pluginFailure();
-        LOG.warn("using libipsec because {}", reason);
+        plugin.persists("using the slower libipsec, because " + reason, null);
       }
     }
     return launchLibipsec(esp.fallBackTo(EspBackend.LIBIPSEC, reason));

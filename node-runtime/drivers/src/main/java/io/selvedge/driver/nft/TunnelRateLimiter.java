@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IkeWorkerDaemon;
@@ -48,6 +49,8 @@ public final class TunnelRateLimiter {
   static final long COOLDOWN_MILLIS = 60_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(TunnelRateLimiter.class);
+  private final FailureReporter failure =
+      new FailureReporter("flood-limits", "check the kernel requirements");
 
   private final CommandRunner commands;
   private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
@@ -100,8 +103,9 @@ public final class TunnelRateLimiter {
       }
       floodedAt.values().removeIf(lastFloodAt -> millis - lastFloodAt > COOLDOWN_MILLIS);
       install(table(current));
+      failure.clear();
     } catch (IOException failed) {
-      LOG.warn("failed to update the rate limits for flooding tunnels: {}", failed.getMessage());
+      failure.retrying("failed to limit the tunnels of flooding nodes", failed);
     }
   }
 

@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Texts;
 import io.selvedge.node.status.FlightRecorder;
 import java.io.IOException;
@@ -41,6 +42,8 @@ public final class FlightRecordWriter {
   static final int FILES_MAX = 32;
 
   private static final Logger LOG = LoggerFactory.getLogger(FlightRecordWriter.class);
+  private final FailureReporter failure =
+      new FailureReporter("flight-records", "check that the disk is writable and has free space");
 
   /** The maximum number of attempts to query the peer, one per {@link #interval}. */
   private static final int MAX_ATTEMPTS = 360;
@@ -114,11 +117,7 @@ public final class FlightRecordWriter {
                 Thread.sleep(interval.multipliedBy(COOLDOWN_INTERVALS));
               }
             } catch (IOException | InterruptedException failed) {
-              LOG.warn(
-                  "failed to write the flight record (log of recent events) of"
-                      + " the tunnel to {}: {}",
-                  peer,
-                  failed.toString());
+              failure.occurred("failed to save the recent events of a failed tunnel", failed);
             } finally {
               inProgress.remove(peer);
             }

@@ -6,6 +6,7 @@ import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.DnsServer.ListenEndpoint;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Problem;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.StatusRegistry;
@@ -40,6 +41,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class DnsFallbackController implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DnsFallbackController.class);
+  private final FailureReporter failure =
+      new FailureReporter("dns-heartbeat", "restart the node agent");
   private static final String RULES_WARNING = "dns-fallback";
   private static final String SERVER_WARNING = "dns-fallback-server";
   private static final String GAP_WARNING = "dns-gap";
@@ -96,7 +99,7 @@ public final class DnsFallbackController implements AutoCloseable {
     try {
       table.remove();
     } catch (IOException failed) {
-      LOG.warn("failed to remove the DNS fallback rules: {}", failed.getMessage());
+      failure.persists("failed to remove the DNS fallback rules", failed);
     }
   }
 
@@ -260,9 +263,10 @@ public final class DnsFallbackController implements AutoCloseable {
             heartbeatSocket = DnsFallbackTable.openSignalSocket();
           }
           DnsFallbackTable.sendHeartbeat(heartbeatSocket);
+          failure.clear();
         }
       } catch (IOException failed) {
-        LOG.debug("failed to send a DNS heartbeat", failed);
+        failure.retrying("failed to send a DNS heartbeat", failed);
       }
     }
   }

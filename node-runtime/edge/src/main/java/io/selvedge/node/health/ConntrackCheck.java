@@ -3,18 +3,18 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.ip.ConntrackUsage;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reports a full conntrack table, and tunes the table where Selvedge replaces kube-proxy. */
 final class ConntrackCheck implements HostCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(ConntrackCheck.class);
+  private final FailureReporter failure =
+      new FailureReporter("conntrack-settings", "make /proc/sys/net writable for the node agent");
 
   private final boolean proxiesServices;
   private final Supplier<@Nullable ConntrackUsage> usage;
@@ -40,9 +40,10 @@ final class ConntrackCheck implements HostCheck {
     try {
       if (proxiesServices && !plan.cni().isEmpty()) {
         ConntrackUsage.tune();
+        failure.clear();
       }
     } catch (IOException failed) {
-      LOG.warn("failed to tune connection tracking: {}", failed.toString());
+      failure.persists("failed to tune connection tracking", failed);
     }
     var table = usage.get();
     reported = isFull(table);

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,8 +12,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Schedules slow diagnostic tasks that send packets and run programs. Runs one task at a time, and
@@ -23,7 +22,8 @@ final class DiagnosisQueue {
   /** The last-run time of a task that has never run. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
-  private static final Logger LOG = LoggerFactory.getLogger(DiagnosisQueue.class);
+  private final FailureReporter failure =
+      new FailureReporter("diagnosis", "restart the node agent");
 
   /**
    * The minimum interval before an urgent task while the host is overloaded. Other tasks wait for
@@ -114,7 +114,7 @@ final class DiagnosisQueue {
             T found = task.call();
             result = () -> onResult.accept(found);
           } catch (IOException | RuntimeException failed) {
-            LOG.warn("failed to run a path diagnosis", failed);
+            failure.occurred("failed to diagnose a path", failed);
           } finally { // Also after an Error, because no other task can start until this
             // runs.
             var callback = result;

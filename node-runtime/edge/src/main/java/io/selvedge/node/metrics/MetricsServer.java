@@ -4,6 +4,7 @@ package io.selvedge.node.metrics;
 
 import static io.selvedge.model.EnumNames.lower;
 
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.StatusRegistry;
@@ -15,8 +16,6 @@ import java.time.Duration;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * server is read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
   private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
 
   /**
@@ -56,8 +54,8 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an
-   * error if the port is in use.
+   * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and warns if
+   * the port is in use.
    */
   public synchronized void listen(int port) {
     if (port == 0) {
@@ -66,7 +64,9 @@ public final class MetricsServer implements AutoCloseable {
     try {
       server = LineServer.open(port, LineServer.Handler.of(this::answer));
     } catch (IOException taken) {
-      LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
+      new FailureReporter(
+              "metrics-port", "stop the process that uses the port, and restart the node agent")
+          .persists("cannot serve metrics on port " + port, taken);
     }
   }
 

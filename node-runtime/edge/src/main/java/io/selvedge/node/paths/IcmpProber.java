@@ -5,6 +5,7 @@ package io.selvedge.node.paths;
 import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathQuality;
@@ -19,8 +20,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Probes a set of addresses from one local address. Its state is used only by the thread of the
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * the path's usual loss explains; until then, each lost probe is only repeated.
  */
 public final class IcmpProber implements Prober {
-  private static final Logger LOG = LoggerFactory.getLogger(IcmpProber.class);
+  private final FailureReporter reporter = new FailureReporter("probes", "restart the node agent");
 
   /**
    * The maximum number of probed addresses for which fast mode probes all addresses. With more
@@ -443,8 +442,10 @@ public final class IcmpProber implements Prober {
       if (!equals(current)) {
         return; // A single repeated probe has ended.
       }
-      if (failure != null && !failing) {
-        LOG.warn("cannot send probes, retrying every second: {}", failure.getMessage());
+      if (failure == null) {
+        reporter.clear();
+      } else {
+        reporter.retrying("cannot send probes", failure);
       }
       failing = failure != null;
       restart(failing ? RETRY_MILLIS : fast ? 0 : periodMillis);

@@ -466,7 +466,8 @@ public final class PathController implements AutoCloseable {
 
   private void markUnavailable(IkeDaemon daemon, IOException failure) {
     if (unavailable.add(daemon)) {
-      LOG.atWarn().log("the {} IKE daemon is unavailable: {}", daemon, failure.getMessage());
+      // The reconciler restarts the daemon, and raises a fault if that fails.
+      LOG.atInfo().log("the {} IKE daemon is unavailable: {}", daemon, failure.getMessage());
       deps.core().accept(new NodeInput.DriftSuspected());
     }
   }

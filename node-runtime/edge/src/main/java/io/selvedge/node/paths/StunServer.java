@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.DatagramListener;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,10 +23,12 @@ import org.slf4j.LoggerFactory;
  */
 final class StunServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StunServer.class);
+  private final FailureReporter failure =
+      new FailureReporter("stun", "stop the process that uses the port");
 
   private final int port;
   private final Map<IpAddress, DatagramChannel> channels = new HashMap<>();
-  private final Set<IpAddress> failedAddresses = new HashSet<>();
+
   private volatile Map<IpAddress, IpAddress> clients = Map.of();
 
   StunServer(int port) {
@@ -48,24 +50,20 @@ final class StunServer implements AutoCloseable {
       }
     }
     local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);
+    if (channels.size() == local.size()) {
+      failure.clear();
+    }
   }
 
   private void listen(IpAddress local) {
     try {
       var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
       channels.put(local, channel);
-      failedAddresses.remove(local);
+
       DatagramListener.start(
           channel, "stun", StunMessage.SIZE_MAX, (from, request) -> serve(channel, from, request));
     } catch (IOException failed) {
-      if (failedAddresses.add(local)) {
-        LOG.warn(
-            "failed to open STUN port {} on {}: {}; nodes behind NAT"
-                + " will use another STUN server or stay on the relay",
-            port,
-            local,
-            failed.getMessage());
-      }
+      failure.persists("cannot serve STUN to nodes behind NAT on UDP port " + port, failed);
     }
   }
 

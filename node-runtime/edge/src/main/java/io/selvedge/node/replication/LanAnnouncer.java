@@ -4,6 +4,7 @@ package io.selvedge.node.replication;
 
 import io.selvedge.driver.lan.LanAnnouncementCipher;
 import io.selvedge.driver.lan.LanMulticastSocket;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.node.settings.NodeIdentity;
@@ -16,8 +17,6 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends and receives the announcements through which nodes on the same LAN discover each other. The
@@ -25,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * #refresh}. Not thread-safe.
  */
 final class LanAnnouncer implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);
+  private final FailureReporter failure =
+      new FailureReporter("lan", "stop the process that uses the port");
 
   private final NodeSettings settings;
   private final NodeIdentity identity;
@@ -33,7 +33,6 @@ final class LanAnnouncer implements AutoCloseable {
   private SortedSet<IkeKey> audience = Collections.emptySortedSet();
   private @Nullable LanAnnouncementCipher cipher;
   private @Nullable LanMulticastSocket socket;
-  private boolean warned;
 
   LanAnnouncer(NodeSettings settings, NodeIdentity identity, Consumer<Bytes> onAnnouncement) {
     this.settings = settings;
@@ -82,14 +81,9 @@ final class LanAnnouncer implements AutoCloseable {
         socket.cipher(cipher);
       }
       socket.joinNewDevices();
-      warned = false;
+      failure.clear();
     } catch (IOException failed) {
-      if (!warned) {
-        LOG.atWarn()
-            .addKeyValue("port", lanSettings.port())
-            .log("failed to set up LAN announcements, will retry: {}", failed.getMessage());
-      }
-      warned = true;
+      failure.occurred("cannot find LAN peers on UDP port " + lanSettings.port(), failed);
     }
   }
 

@@ -10,6 +10,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -95,6 +96,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   private static final String LAN = "lan";
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationActor.class);
+  private final FailureReporter failure =
+      new FailureReporter("host-addresses", "restart the node agent");
 
   /** The messages that the replication actor accepts. */
   public sealed interface Command {}
@@ -504,9 +507,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
       core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
     } catch (IOException unreadable) {
       scans.failed();
-      LOG.debug("failed to read the underlay addresses; will retry", unreadable);
+      failure.retrying("failed to read the host's addresses", unreadable);
       return;
     }
+    failure.clear();
     handle(new ReplicaInput.UnderlayChanged(addresses));
   }
 
@@ -567,12 +571,15 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
               .log("rejected gossip message, {}: {}", cause, detail);
           onRejected.accept(from, cause + ": " + detail);
         }
-        case ReplicaEffect.DuplicateIdentity(var seen) ->
-            LOG.error(
-                "duplicate identity: another node signs records"
-                    + " with this node's key (last version {}); stop that"
-                    + " node, or enroll one of the two nodes again",
-                seen);
+        case ReplicaEffect.DuplicateIdentity _ ->
+            statusRegistry
+                .problems()
+                .set(
+                    "identity",
+                    Problem.error(
+                        "another host uses the keys of this node, so this node has stopped"
+                            + " publishing",
+                        "stop the other host, and restart this node agent"));
       }
     }
   }

@@ -7,6 +7,7 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedEnvelope;
@@ -18,8 +19,6 @@ import io.selvedge.report.JournalQuotas;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActor.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
+  private final FailureReporter failure = FailureReporter.ofAuthority();
 
   /**
    * The number of bytes that a hello message counts against the sender's rate limit. The value far
@@ -40,12 +40,6 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
    * permanent event to the journal.
    */
   private static final int HELLO_BYTES = 32 * 1024;
-
-  /**
-   * The time for which journal writes must succeed before their recovery is logged. Under load,
-   * successes and failures alternate, and logging each switch would flood the log.
-   */
-  private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
 
   /** The messages that the report gateway actor accepts. */
   public sealed interface Command {}
@@ -81,7 +75,6 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
   private final JournalQuotas quotas = new JournalQuotas();
   private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
   private @Nullable View view;
-  private @Nullable Instant lastFailure;
 
   private ReportGatewayActor(
       ActorContext<Command> context,
@@ -173,19 +166,10 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
       return this;
     }
     if (receipt == null) {
-      if (lastFailure == null) {
-        LOG.atWarn()
-            .addKeyValue("cause", String.valueOf(completed.failure()))
-            .log("failed to write reports to the journal; the nodes will resend them");
-      }
-      lastFailure = monotonicClock.instant();
+      failure.retrying("failed to write the reports of nodes to the journal", completed.failure());
       return this;
     }
-    if (lastFailure != null
-        && lastFailure.plus(RECOVERY_DELAY).isBefore(monotonicClock.instant())) {
-      lastFailure = null;
-      LOG.info("reports are being written to the journal again");
-    }
+    failure.clear();
     advanceClock(received.message());
     var body = ReportMessageCodec.encode(answer(received, receipt));
     received

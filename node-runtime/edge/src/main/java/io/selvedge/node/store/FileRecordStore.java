@@ -4,6 +4,7 @@ package io.selvedge.node.store;
 
 import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.disk.FileStorage;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.index.RecordBodyReader;
 import io.selvedge.replication.record.SignedRecord;
@@ -42,6 +43,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
   private static final int MAX_PEEK_ATTEMPTS = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(FileRecordStore.class);
+  private final FailureReporter failure =
+      new FailureReporter("record-store", "check that the disk is writable and has free space");
 
   private final FileStorage disk;
   private final StoreWriter files;
@@ -263,9 +266,10 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     }
     try {
       rewrite();
+      failure.clear();
     } catch (IOException notWritten) {
       compactAbove = 2 * files.size();
-      LOG.warn("failed to compact the record store; its log will keep growing", notWritten);
+      failure.persists("failed to compact the record store", notWritten);
     }
   }
 
