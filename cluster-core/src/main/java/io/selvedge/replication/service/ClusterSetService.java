@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceExportSettings;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exporters the exporting clusters, oldest export first; never empty
  */
-public record ClusterSetService(List<Exporter> exporters) {
+public record ClusterSetService(List<Exporter> exporters) implements MergedService {
   private static final Comparator<Exporter> PRECEDENCE =
       Comparator.comparing((Exporter each) -> exportOf(each).createdAt() == 0)
           .thenComparingLong(each -> exportOf(each).createdAt())
@@ -45,35 +46,9 @@ public record ClusterSetService(List<Exporter> exporters) {
     }
   }
 
-  /**
-   * A property in which the exports differ.
-   *
-   * @param reason the reason of the ServiceExport's condition {@code Conflict}, such as {@code
-   *     PortConflict}
-   * @param message names the clusters, their values and the effect; it is the same in all clusters
-   */
-  public record Conflict(String reason, String message) {}
-
   static ServiceExportSettings exportOf(Exporter exporter) {
     return Objects.requireNonNull(
         exporter.spec().options().export(), "the Service has no ServiceExport");
-  }
-
-  public String namespace() {
-    return exporters.getFirst().spec().namespace();
-  }
-
-  public String name() {
-    return exporters.getFirst().spec().name();
-  }
-
-  public boolean isHeadless() {
-    return exporters.getFirst().isHeadless();
-  }
-
-  /** Returns the session affinity timeout in seconds, or 0 if there is no session affinity. */
-  public int affinitySeconds() {
-    return exporters.getFirst().spec().affinitySeconds();
   }
 
   /** Returns the oldest export, whose properties apply to all clusters. */
@@ -188,7 +163,7 @@ public record ClusterSetService(List<Exporter> exporters) {
   }
 
   /** Returns the conflicts, which belong in the condition of every ServiceExport of this name. */
-  public List<Conflict> conflicts() {
+  public List<ConditionCause> conflicts() {
     return exporters.size() == 1 ? List.of() : new ExportConflictFinder(this).find();
   }
 }

@@ -4,8 +4,8 @@ package io.selvedge.replication.service;
 
 import static io.selvedge.replication.service.ClusterSetService.exportOf;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpFamily;
-import io.selvedge.replication.service.ClusterSetService.Conflict;
 import io.selvedge.replication.service.GlobalService.Exporter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,14 +27,14 @@ final class ExportConflictFinder {
 
   private final ClusterSetService service;
   private final Exporter oldest;
-  private final List<Conflict> found = new ArrayList<>();
+  private final List<ConditionCause> found = new ArrayList<>();
 
   ExportConflictFinder(ClusterSetService service) {
     this.service = service;
     this.oldest = service.exporters().getFirst();
   }
 
-  List<Conflict> find() {
+  List<ConditionCause> find() {
     compare(
         "Port",
         "ports",
@@ -150,7 +150,7 @@ final class ExportConflictFinder {
             .collect(Collectors.joining(", "));
     long createdAt = service.oldest().createdAt();
     found.add(
-        new Conflict(
+        new ConditionCause(
             kind + "Conflict",
             ("The exports of Service %s differ in their %s: cluster %s (oldest export,"
                     + " %s) has %s, but %s%s. %s; use the same %s in all clusters.")

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exporters all exporting clusters in the order of precedence; never empty
  */
-public record GlobalService(List<Exporter> exporters) {
+public record GlobalService(List<Exporter> exporters) implements MergedService {
   public GlobalService {
     exporters = List.copyOf(exporters);
     if (exporters.isEmpty()) {
@@ -109,35 +110,6 @@ public record GlobalService(List<Exporter> exporters) {
     }
   }
 
-  /**
-   * A disagreement between exporters.
-   *
-   * @param clusters the cluster that has precedence, followed by the clusters that differ from it
-   */
-  public record Conflict(ConflictKind kind, List<String> clusters, String message) {
-    /** The property in which the exporters differ. */
-    public enum ConflictKind {
-      TYPE,
-      PORT
-    }
-  }
-
-  public String namespace() {
-    return exporters.getFirst().spec().namespace();
-  }
-
-  public String name() {
-    return exporters.getFirst().spec().name();
-  }
-
-  public boolean isHeadless() {
-    return exporters.getFirst().isHeadless();
-  }
-
-  public int affinitySeconds() {
-    return exporters.getFirst().spec().affinitySeconds();
-  }
-
   /** Returns the exporters that have the type of the global Service. */
   public List<Exporter> merged() {
     return exporters.stream().filter(each -> each.isHeadless() == isHeadless()).toList();
@@ -198,16 +170,18 @@ public record GlobalService(List<Exporter> exporters) {
     return ports;
   }
 
-  public List<Conflict> conflicts() {
+  public List<ConditionCause> conflicts() {
     return Stream.of(
             conflict(
-                Conflict.ConflictKind.TYPE,
+                "TypeConflict",
+                "types",
                 exporters,
                 Exporter::type,
                 "Only the clusters with the first type serve the shared name; use the same type in"
                     + " all clusters"),
             conflict(
-                Conflict.ConflictKind.PORT,
+                "PortConflict",
+                "ports",
                 merged(),
                 Exporter::describePorts,
                 "Each port leads only to the clusters that have it; use the same ports in all"
@@ -216,8 +190,9 @@ public record GlobalService(List<Exporter> exporters) {
         .toList();
   }
 
-  private static Optional<Conflict> conflict(
-      Conflict.ConflictKind kind,
+  private static Optional<ConditionCause> conflict(
+      String reason,
+      String propertyName,
       List<Exporter> among,
       Function<Exporter, String> property,
       String effect) {
@@ -236,15 +211,10 @@ public record GlobalService(List<Exporter> exporters) {
     return listed.size() == 1
         ? Optional.empty()
         : Optional.of(
-            new Conflict(
-                kind,
-                listed.stream().map(Exporter::cluster).toList(),
+            new ConditionCause(
+                reason,
                 "The %s of Service %s differ: %s. %s."
-                    .formatted(
-                        kind == Conflict.ConflictKind.TYPE ? "types" : "ports",
-                        first.spec().id(),
-                        differences,
-                        effect)));
+                    .formatted(propertyName, first.spec().id(), differences, effect)));
   }
 
   /** Returns the first non-empty set of: own cluster, own zone, own region, all endpoints. */

@@ -16,8 +16,10 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.RecordVersion;
@@ -25,13 +27,13 @@ import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -160,8 +162,17 @@ class GlobalServicePlannerTest {
         .containsExactly("beijing", "shanghai");
     assertThat(merged.ports()).extracting(Port::name).containsExactly("web", "tcp-443");
     assertThat(merged.conflicts())
-        .extracting(GlobalService.Conflict::clusters)
-        .containsExactly(List.of("beijing", "berlin"), List.of("beijing", "suzhou"));
+        .extracting(
+            ConditionCause::reason,
+            each ->
+                Pattern.compile("cluster (\\w+) has")
+                    .matcher(each.message())
+                    .results()
+                    .map(found -> found.group(1))
+                    .toList())
+        .containsExactly(
+            tuple("TypeConflict", List.of("beijing", "berlin")),
+            tuple("PortConflict", List.of("beijing", "suzhou")));
   }
 
   @Test

@@ -6,7 +6,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -22,14 +21,7 @@ public record DerivedService(
     SortedSet<ServiceSpec.Port> ports,
     int affinitySeconds,
     List<IpFamily> families,
-    List<Backend> backends) {
-
-  /**
-   * One endpoint of a derived Service.
-   *
-   * @param targets the target port for each Service port that the endpoint serves
-   */
-  public record Backend(IpAddress address, SortedMap<ServiceSpec.Port, Integer> targets) {}
+    List<ImportedEndpoint> backends) {
 
   /** Returns the Service's {@code namespace/name}. */
   public String id() {

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.DerivedService.Backend;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.EndpointCandidate;
@@ -11,6 +11,7 @@ import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.TrustedServices;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -144,7 +145,7 @@ public final class ImportPlanner {
       var imported = planImport(id, local, working, now);
       store(imports, id, imported);
       importWarnings.compute(id, (_, _) -> imported == null ? null : imported.warning());
-      store(exportFailures, id, ServiceImportPlanner.exportFailure(local, working, now));
+      store(exportFailures, id, ExportProblemFinder.exportFailure(local, working, now));
     }
   }
 
@@ -232,7 +233,12 @@ public final class ImportPlanner {
         new TreeSet<>(targets.keySet()),
         0,
         now.families,
-        servers.map(address -> new Backend(address, targets)).toList());
+        servers
+            .filter(address -> now.families.contains(IpFamily.of(address)))
+            .sorted()
+            .distinct()
+            .map(address -> ImportedEndpoint.of(address, targets))
+            .toList());
   }
 
   private Set<String> affected(@Nullable ServiceImportInputs before, ServiceImportInputs now) {
@@ -297,7 +303,7 @@ public final class ImportPlanner {
       @Nullable ServiceSpec local,
       List<EndpointCandidate> working,
       ServiceImportInputs now) {
-    var problem = GlobalServiceImportBuilder.exportProblem(local, working, now);
+    var problem = ExportProblemFinder.exportProblem(local, working, now);
     exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
     var merged = now.imported.get(id, local);
     if (merged != null && merged.exporters().getLast().isRemote()) {
@@ -330,7 +336,18 @@ public final class ImportPlanner {
         overLimit.add(id);
       }
     });
-    return new GlobalServiceImportBuilder(merged, now).plan(derived, problem);
+    return new ImportedGlobalService(
+        merged.namespace(),
+        merged.name(),
+        merged.isHeadless(),
+        merged.ports(),
+        merged.exporters().stream()
+            .map(now::describe)
+            .sorted(Comparator.comparing(ImportedGlobalService.Exporter::cluster))
+            .toList(),
+        merged.conflicts(),
+        derived,
+        problem);
   }
 
   private static ServiceSpec.Pod pod(EndpointCandidate endpoint) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import java.time.Instant;
@@ -22,9 +23,9 @@ public record ImportedGlobalService(
     boolean headless,
     SortedSet<ServiceSpec.Port> ports,
     List<Exporter> exporters,
-    List<Problem> conflicts,
+    List<ConditionCause> conflicts,
     List<DerivedService> derived,
-    @Nullable Problem exportProblem) {
+    @Nullable ConditionCause exportProblem) {
 
   /**
    * One cluster that exports the service.
@@ -50,7 +51,4 @@ public record ImportedGlobalService(
       return path.equals(DOWN);
     }
   }
-
-  /** A problem, with the reason and message of a Kubernetes condition. */
-  public record Problem(String reason, String message) {}
 }

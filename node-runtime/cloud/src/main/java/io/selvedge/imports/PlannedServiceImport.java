@@ -2,10 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedGlobalService.Problem;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -32,9 +33,9 @@ public record PlannedServiceImport(
     List<IpAddress> ips,
     @Nullable DerivedService derived,
     List<String> clusters,
-    List<Endpoint> endpoints,
-    List<Problem> conflicts,
-    @Nullable Problem notReady,
+    List<ImportedEndpoint> endpoints,
+    List<ConditionCause> conflicts,
+    @Nullable ConditionCause notReady,
     boolean exportedLocally) {
 
   /**
@@ -64,29 +65,10 @@ public record PlannedServiceImport(
       boolean internalLocal,
       String trafficDistribution,
       Map<String, String> labels,
-      Map<String, String> annotations) {}
-
-  /**
-   * One endpoint address that cloud pods may reach. An address is listed twice if it receives
-   * connections on only some of its ports.
-   *
-   * @param hostname the endpoint's name in DNS, or an empty string
-   * @param targets the target port for each port of the import that this entry covers
-   * @param serving whether the endpoint works and its cluster is reachable
-   * @param ready whether kube-proxy may send new connections to the endpoint
-   */
-  public record Endpoint(
-      String cluster,
-      IpAddress address,
-      String hostname,
-      Location location,
-      SortedMap<ServiceSpec.Port, Integer> targets,
-      boolean serving,
-      boolean ready) {}
-
-  /** The Node and zone of an endpoint in this cluster. Each is an empty string if unknown. */
-  public record Location(String node, String zone) {
-    /** The location of every endpoint in another cluster. */
-    static final Location UNKNOWN = new Location("", "");
+      Map<String, String> annotations) {
+    /** The properties of a global service, which takes none of them from its exports. */
+    public static final MergedExportProperties NONE =
+        new MergedExportProperties(
+            false, Collections.emptySortedMap(), 0, false, "", Map.of(), Map.of());
   }
 }

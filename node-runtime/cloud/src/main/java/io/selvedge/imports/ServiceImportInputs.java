@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.DerivedService.Backend;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
@@ -23,6 +22,8 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -206,11 +207,34 @@ final class ServiceImportInputs {
   }
 
   /**
+   * Returns the ports on which each endpoint receives connections, as the node agents select them.
+   *
+   * @param onlyNearest whether only the nearest endpoints of each port and IP family are selected
+   */
+  Map<GlobalService.ExportedEndpoint, Set<ServiceSpec.Port>> select(
+      List<GlobalService.ExportedEndpoint> endpoints,
+      List<IpFamily> used,
+      Set<ServiceSpec.Port> ports,
+      boolean onlyNearest) {
+    // An endpoint's hash code would cover all endpoints of its exporter.
+    var chosen = new IdentityHashMap<GlobalService.ExportedEndpoint, Set<ServiceSpec.Port>>();
+    for (var family : used) {
+      for (var port : ports) {
+        var usable = usable(endpoints, family, port);
+        for (var each : onlyNearest ? GlobalService.nearest(usable) : usable) {
+          chosen.computeIfAbsent(each, _ -> new HashSet<>()).add(port);
+        }
+      }
+    }
+    return chosen;
+  }
+
+  /**
    * Returns the endpoints to which cloud pods can connect on a port. If no exporter is reachable,
    * the last reports of unresponsive connectors are used, because the fault may be in this node
    * while those connectors still have tunnels.
    */
-  List<GlobalService.ExportedEndpoint> usable(
+  private List<GlobalService.ExportedEndpoint> usable(
       List<GlobalService.ExportedEndpoint> endpoints, IpFamily family, ServiceSpec.Port port) {
     var serving =
         endpoints.stream()
@@ -222,24 +246,23 @@ final class ServiceImportInputs {
     return reachable.isEmpty() ? serving : reachable;
   }
 
-  /** Selects the nearest endpoints for each port and IP family, as the node agents do. */
+  /** Returns the derived Service that leads to the nearest endpoints of a global service. */
   DerivedService derive(String name, GlobalService service) {
     var ports = service.ports();
     var used = familiesOf(service);
     var endpoints = service.endpoints();
     var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
-    for (var family : used) {
-      for (var port : ports) {
-        for (var endpoint : GlobalService.nearest(usable(endpoints, family, port))) {
-          targets
-              .computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
-              .put(port, endpoint.target(port));
-        }
+    var chosen = select(endpoints, used, ports, /* onlyNearest= */ true);
+    for (var endpoint : endpoints) {
+      for (var port : chosen.getOrDefault(endpoint, Set.of())) {
+        targets
+            .computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
+            .put(port, endpoint.target(port));
       }
     }
     var backends =
         targets.entrySet().stream()
-            .map(each -> new Backend(each.getKey(), each.getValue()))
+            .map(each -> ImportedEndpoint.of(each.getKey(), each.getValue()))
             .toList();
     return new DerivedService(
         service.namespace(), name, ports, service.affinitySeconds(), used, backends);

@@ -2,23 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedGlobalService.Problem;
-import io.selvedge.imports.PlannedServiceImport.Endpoint;
-import io.selvedge.imports.PlannedServiceImport.Location;
+import io.selvedge.imports.ImportedEndpoint.Location;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
-import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.replication.service.ClusterSetService;
 import io.selvedge.replication.service.GlobalService;
-import io.selvedge.replication.service.GlobalService.ExportedEndpoint;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,29 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 record ServiceImportPlanner(
     ClusterSetService service, List<EndpointCandidate> working, ServiceImportInputs inputs) {
-
-  /**
-   * Returns the reason why other clusters cannot use a local Service with a ServiceExport, or null.
-   * A Service of a type that cannot be exported is already reported with the intent.
-   */
-  static @Nullable String exportFailure(
-      @Nullable ServiceSpec local, List<EndpointCandidate> working, ServiceImportInputs inputs) {
-    if (local == null || !ExportedService.isInClusterSet(local)) {
-      return null;
-    }
-    var own = inputs.clusterSet.own();
-    var reason = inputs.imported.exportViolation(local);
-    if (reason == null) {
-      reason = inputs.sharingProblem(working);
-    } else if (own != null && !own.admission().mayExport(local.namespace())) {
-      reason +=
-          ": add the namespace to spec.exportNamespaces of its Cluster object on the host cluster "
-              + inputs.clusterSet.host();
-    }
-    return reason == null
-        ? null
-        : "Service %s has a ServiceExport, but %s".formatted(local.id(), reason);
-  }
 
   /** Returns the exporting clusters, sorted by name. */
   List<String> clusters() {
@@ -112,16 +84,14 @@ record ServiceImportPlanner(
         derived,
         clusters(),
         common.stream().flatMap(family -> endpoints(family).stream()).toList(),
-        service.conflicts().stream()
-            .map(each -> new Problem(each.reason(), each.message()))
-            .toList(),
+        service.conflicts(),
         notReady(derived, ips),
         service.exporters().stream().anyMatch(each -> !each.isRemote()));
   }
 
-  private @Nullable Problem notReady(@Nullable DerivedService derived, List<IpAddress> ips) {
+  private @Nullable ConditionCause notReady(@Nullable DerivedService derived, List<IpAddress> ips) {
     if (commonFamilies().isEmpty()) {
-      return new Problem(
+      return new ConditionCause(
           "IPFamilyNotSupported",
           "no export has an IP family of this cluster: add %s to spec.ipFamilies of an exported Service"
               .formatted(supportedFamilies().getFirst().apiName()));
@@ -129,7 +99,7 @@ record ServiceImportPlanner(
     if (service.isHeadless() || !ips.isEmpty()) {
       return null;
     }
-    return new Problem(
+    return new ConditionCause(
         "Pending",
         derived == null
             ? "the import has no ClusterSet IP, because the limit of derived Services is reached:"
@@ -139,7 +109,7 @@ record ServiceImportPlanner(
   }
 
   /** Returns the endpoints of one IP family, in an order that conflicts do not affect. */
-  private List<Endpoint> endpoints(IpFamily family) {
+  private List<ImportedEndpoint> endpoints(IpFamily family) {
     var ports = service.ports();
     var all =
         service.endpoints().stream()
@@ -148,16 +118,9 @@ record ServiceImportPlanner(
             .sorted(Comparator.comparing(each -> each.exporter().cluster()))
             .toList();
     boolean prefersNearest = !service.isHeadless() && !service.trafficDistribution().isEmpty();
-    // An endpoint's hash code would cover all endpoints of its exporter.
-    var chosen = new IdentityHashMap<ExportedEndpoint, Set<ServiceSpec.Port>>();
-    for (var port : ports) {
-      var usable = inputs.usable(all, family, port);
-      for (var each : prefersNearest ? GlobalService.nearest(usable) : usable) {
-        chosen.computeIfAbsent(each, _ -> new HashSet<>()).add(port);
-      }
-    }
+    var chosen = inputs.select(all, List.of(family), ports, prefersNearest);
     var locations = localLocations();
-    var endpoints = new ArrayList<Endpoint>();
+    var endpoints = new ArrayList<ImportedEndpoint>();
     for (var each : all) {
       var chosenPorts = chosen.getOrDefault(each, Set.of());
       boolean serving =
@@ -176,7 +139,7 @@ record ServiceImportPlanner(
       }
       byReadiness.forEach((ready, targets) ->
           endpoints.add(
-              new Endpoint(
+              new ImportedEndpoint(
                   each.exporter().cluster(),
                   each.address(),
                   each.pod().attributes().hostname(),

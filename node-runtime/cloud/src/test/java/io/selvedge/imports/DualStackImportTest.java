@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpFamily;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TranslatedCluster;
@@ -35,7 +36,7 @@ class DualStackImportTest {
 
     assertThat(readyAddresses()).containsExactly("10.100.1.7", "10.102.1.7", "fd00:102:0:1::7");
     assertThat(fixture.tillImport().conflicts())
-        .extracting(ImportedGlobalService.Problem::reason)
+        .extracting(ConditionCause::reason)
         .containsExactly("IPFamilyConflict");
   }
 
@@ -101,7 +102,7 @@ class DualStackImportTest {
 
   private List<String> readyAddresses() {
     return fixture.tillImport().endpoints().stream()
-        .filter(PlannedServiceImport.Endpoint::ready)
+        .filter(ImportedEndpoint::ready)
         .map(each -> each.address().toCanonicalString())
         .toList();
   }

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import io.selvedge.imports.ImportedGlobalService.Exporter;
-import io.selvedge.imports.ImportedGlobalService.Problem;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
@@ -147,7 +147,7 @@ class ImportPlannerTest {
 
     assertThat(nearestBackends()).containsExactly("10.100.0.7 [8443]", "10.101.0.7 [8080]");
     assertThat(fixture.till().conflicts())
-        .extracting(Problem::reason)
+        .extracting(ConditionCause::reason)
         .containsExactly("PortConflict");
   }
 
@@ -217,7 +217,7 @@ class ImportPlannerTest {
 
     admitShanghai(List.of(), "connector");
     assertThat(fixture.till().exportProblem())
-        .extracting(Problem::reason)
+        .extracting(ConditionCause::reason)
         .isEqualTo("NoSharedEndpoints");
   }
 
@@ -242,7 +242,7 @@ class ImportPlannerTest {
             2));
 
     assertThat(fixture.till().exportProblem())
-        .extracting(Problem::reason)
+        .extracting(ConditionCause::reason)
         .isEqualTo("NoSharedEndpoints");
   }
 
@@ -255,11 +255,11 @@ class ImportPlannerTest {
 
     admitShanghai(List.of(), "edge1");
     assertThat(fixture.till().exportProblem())
-        .extracting(Problem::reason)
+        .extracting(ConditionCause::reason)
         .isEqualTo("NoSharedEndpoints");
     admitShanghai(List.of("other"), "connector");
     assertThat(fixture.till().exportProblem())
-        .extracting(Problem::reason)
+        .extracting(ConditionCause::reason)
         .isEqualTo("NamespaceNotPermitted");
 
     var alias = serviceOptions().withExternalName("example.org").global().build();

@@ -9,6 +9,7 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
@@ -132,7 +133,7 @@ class ServiceImportPlannerTest {
     assertThat(endpoints())
         .containsExactly("beijing [8080] serving", "beijing [8443] ready", "shanghai [8080] ready");
     assertThat(fixture.tillImport().conflicts())
-        .extracting(ImportedGlobalService.Problem::reason)
+        .extracting(ConditionCause::reason)
         .containsExactly("PortConflict");
   }
 
@@ -140,9 +141,7 @@ class ServiceImportPlannerTest {
   void retainsClusterSetIpWhileExportersChange() {
     fixture.declare(service(SHANGHAI));
     var pending = fixture.tillImport();
-    assertThat(pending.notReady())
-        .extracting(ImportedGlobalService.Problem::reason)
-        .isEqualTo("Pending");
+    assertThat(pending.notReady()).extracting(ConditionCause::reason).isEqualTo("Pending");
     var derived = fixture.planner().derivedServices().getFirst();
     assertThat(derived.name()).isEqualTo(DERIVED);
 
@@ -167,7 +166,7 @@ class ServiceImportPlannerTest {
 
     var planned = fixture.tillImport();
     assertThat(planned.notReady())
-        .extracting(ImportedGlobalService.Problem::reason)
+        .extracting(ConditionCause::reason)
         .isEqualTo("IPFamilyNotSupported");
     assertThat(planned.derived()).isNull();
     assertThat(planned.endpoints()).isEmpty();

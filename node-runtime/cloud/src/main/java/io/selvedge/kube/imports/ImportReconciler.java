@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import static io.selvedge.kube.imports.GlobalServiceObjects.version;
+import static io.selvedge.kube.imports.ImportObjects.version;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -270,10 +270,10 @@ final class ImportReconciler {
       return false;
     }
     // kube-proxy would add the endpoints to any Service with that name, even a foreign Service.
-    var service = GlobalServiceObjects.serviceOf(target);
+    var service = ImportObjects.serviceOf(target);
     if (!service.name().isEmpty()
         && !live.keys().contains(service)
-        && !ServiceImportObjects.isHeadlessSlice(target)) {
+        && !ImportObjects.isHeadlessSlice(target)) {
       return existing != null && delete(api, key, existing);
     }
     if (key.kind() == ImportObjectKind.SERVICE_IMPORT && !watchesImports) {
@@ -284,7 +284,7 @@ final class ImportReconciler {
     }
     if (existing != null
         && key.kind() == ImportObjectKind.SERVICE
-        && GlobalServiceObjects.needsReplacement(existing, target)) {
+        && ImportObjects.needsReplacement(existing, target)) {
       delete(api, key, existing);
       markChanged(key, true); // A rejected deletion is retried only after its backoff.
       return true;
@@ -297,7 +297,7 @@ final class ImportReconciler {
     if (key.kind() == ImportObjectKind.SERVICE_IMPORT && existing != null) {
       ExportedMetadataCopier.removeWithdrawn(existing, content);
     }
-    var owner = GlobalServiceObjects.ownerOf(target);
+    var owner = ImportObjects.ownerOf(target);
     if (owner.kind() == ImportObjectKind.SERVICE_IMPORT && failures.isForeign(owner)) {
       // The other implementation must not use these endpoints, but kube-proxy still needs
       // them.
@@ -330,7 +330,7 @@ final class ImportReconciler {
     if (key.equals(DNS_SERVICE)) {
       return false;
     }
-    var owner = GlobalServiceObjects.ownerOf(existing);
+    var owner = ImportObjects.ownerOf(existing);
     var planned = key.kind() == ImportObjectKind.SLICE ? desired.get(owner) : null;
     return complete
         || withdrawn.contains(key)
@@ -345,7 +345,7 @@ final class ImportReconciler {
     if (key.kind() == ImportObjectKind.GLOBAL_SERVICE) {
       status.put("observedGeneration", generation);
     }
-    GlobalServiceObjects.stampConditions(
+    ImportObjects.stampConditions(
         status.path("conditions"), existing.at("/status/conditions"), generation, now);
     if (DesiredFieldMerger.matches(existing.path("status"), status)) {
       return false;

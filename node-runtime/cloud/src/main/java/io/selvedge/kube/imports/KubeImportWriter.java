@@ -94,7 +94,7 @@ public final class KubeImportWriter implements AutoCloseable {
    * Sets the Service that leads to the connectors' DNS servers. Null deletes only its endpoints.
    */
   public void updateDns(@Nullable DerivedService service) {
-    reconciler.desire("", service == null ? Map.of() : GlobalServiceObjects.of(service));
+    reconciler.desire("", service == null ? Map.of() : ImportObjects.of(service));
   }
 
   /** Allows the deletion of objects from an earlier run, once the node has loaded its records. */

@@ -4,8 +4,8 @@ package io.selvedge.kube.imports;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Texts;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceExportConditions {
   private static final String PENDING = "Pending";
-  private static final Problem NO_CONFLICTS =
-      new Problem("NoConflicts", "no other export of this Service differs from this export");
+  private static final ConditionCause NO_CONFLICTS =
+      new ConditionCause("NoConflicts", "no other export of this Service differs from this export");
 
   private ServiceExportConditions() {}
 
@@ -40,47 +40,50 @@ final class ServiceExportConditions {
       @Nullable PlannedServiceImport planned,
       @Nullable String exportFailure) {
     var conditions = JsonNodeFactory.instance.arrayNode();
-    var invalid = error.isEmpty() ? invalidity(id, service) : new Problem("InvalidSpec", error);
-    GlobalServiceObjects.addCondition(
+    var invalid =
+        error.isEmpty() ? invalidity(id, service) : new ConditionCause("InvalidSpec", error);
+    ImportObjects.addCondition(
         conditions,
         "Valid",
         invalid == null,
-        invalid == null ? new Problem("Valid", "the Service can be exported") : invalid);
+        invalid == null ? new ConditionCause("Valid", "the Service can be exported") : invalid);
     var exported = planned != null && planned.exportedLocally() ? planned : null;
     var failure = exported == null && invalid != null ? invalid.message() : exportFailure;
-    Problem readiness;
+    ConditionCause readiness;
     if (failure != null) {
-      readiness = new Problem("Failed", failure);
+      readiness = new ConditionCause("Failed", failure);
     } else if (exported == null) {
       readiness =
-          new Problem(
+          new ConditionCause(
               PENDING,
               "the authority has not published the Service yet; run 'selvedge doctor' if this"
                   + " persists");
     } else {
       readiness =
-          new Problem(
+          new ConditionCause(
               "Exported",
               (invalid == null
                       ? "the Service is exported"
                       : "the last valid version of this object is in effect")
                   + ExportedMetadataCopier.describeOmitted(exported.properties()));
     }
-    GlobalServiceObjects.addCondition(
-        conditions, "Ready", exported != null && failure == null, readiness);
-    var conflicts = exported == null ? List.<Problem>of() : exported.conflicts();
-    GlobalServiceObjects.addCondition(
+    ImportObjects.addCondition(conditions, "Ready", exported != null && failure == null, readiness);
+    var conflicts = exported == null ? List.<ConditionCause>of() : exported.conflicts();
+    ImportObjects.addCondition(
         conditions,
         "Conflict",
         !conflicts.isEmpty(),
         conflicts.isEmpty()
             ? NO_CONFLICTS
-            : new Problem(
-                conflicts.stream().map(Problem::reason).distinct().collect(Collectors.joining(",")),
-                Texts.join("\n", conflicts, Problem::message)));
+            : new ConditionCause(
+                conflicts.stream()
+                    .map(ConditionCause::reason)
+                    .distinct()
+                    .collect(Collectors.joining(",")),
+                Texts.join("\n", conflicts, ConditionCause::message)));
     // A missing Service may be created next, so tools should continue to wait for it.
     if (invalid != null && !invalid.reason().equals("NoService")) {
-      GlobalServiceObjects.addCondition(conditions, "Stalled", true, invalid);
+      ImportObjects.addCondition(conditions, "Stalled", true, invalid);
     }
     return conditions;
   }
@@ -89,21 +92,21 @@ final class ServiceExportConditions {
     return conditions.valueStream().anyMatch(each -> each.path("reason").asText().equals(PENDING));
   }
 
-  private static @Nullable Problem invalidity(String id, @Nullable ServiceSpec service) {
+  private static @Nullable ConditionCause invalidity(String id, @Nullable ServiceSpec service) {
     if (service == null) {
-      return new Problem(
+      return new ConditionCause(
           "NoService",
           "Service %s does not exist, or Selvedge has rejected it: create the Service, or see its Events"
               .formatted(id));
     }
     if (!service.options().externalName().isEmpty()) {
-      return new Problem(
+      return new ConditionCause(
           "InvalidServiceType",
           "Service %s has the type ExternalName, which cannot be exported: delete the ServiceExport"
               .formatted(id));
     }
     return DerivedServiceNames.isDerived(service.name())
-        ? new Problem(
+        ? new ConditionCause(
             "InvalidServiceType",
             "Service %s has the name of a derived Service, and imports cannot be exported again: delete the ServiceExport"
                 .formatted(id))

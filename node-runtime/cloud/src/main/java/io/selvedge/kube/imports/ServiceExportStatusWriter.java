@@ -186,7 +186,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     boolean isRepeated = attempt != null && attempt.isFor(export, desired);
     var conditions = desired.deepCopy();
     var stored = export.conditions();
-    GlobalServiceObjects.stampConditions(conditions, stored, export.generation(), now);
+    ImportObjects.stampConditions(conditions, stored, export.generation(), now);
     // The watch may not have reported the previous write yet, which this write must replace.
     if ((attempt == null || isRepeated) && isStored(conditions, stored)) {
       problems.remove(id);

@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.DerivedService;
 import io.selvedge.imports.ImportFixture;
+import io.selvedge.imports.ImportedEndpoint;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
@@ -294,7 +295,7 @@ class ImportReconcilerTest {
 
   @Test
   void deletesObjectsOfEarlierRunOnlyWhenRecordsAreLoaded() {
-    reconciler.desire("", GlobalServiceObjects.of(dnsService()));
+    reconciler.desire("", ImportObjects.of(dnsService()));
     reconciler.observeNamespace("selvedge", true);
     reconcile();
     restart();
@@ -308,7 +309,7 @@ class ImportReconcilerTest {
 
   static DerivedService dnsService() {
     var targets = new TreeMap<>(Map.of(new ServiceSpec.Port("dns", "UDP", 53, 53, 0), 1053));
-    var backend = new DerivedService.Backend(IpAddress.parse("fd00:0:0:1::1"), targets);
+    var backend = ImportedEndpoint.of(IpAddress.parse("fd00:0:0:1::1"), targets);
     return new DerivedService(
         "selvedge",
         "fabdns",
@@ -320,7 +321,7 @@ class ImportReconcilerTest {
 
   @Test
   void formatsIpv6AddressesCanonically() {
-    assertThat(GlobalServiceObjects.of(dnsService()).toString()).contains("\"fd00:0:0:1::1\"");
+    assertThat(ImportObjects.of(dnsService()).toString()).contains("\"fd00:0:0:1::1\"");
   }
 
   @Test
@@ -413,7 +414,7 @@ class ImportReconcilerTest {
 
   @Test
   void reportsForbiddenWritesOnlyWhileGlobalServiceExists() {
-    reconciler.desire("", GlobalServiceObjects.of(dnsService()));
+    reconciler.desire("", ImportObjects.of(dnsService()));
     reconciler.observeNamespace("selvedge", true);
     ImportReconciler.KubeApiWriter forbidding =
         (_, _, _) -> {

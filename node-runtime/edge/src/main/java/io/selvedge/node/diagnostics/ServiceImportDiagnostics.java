@@ -6,6 +6,7 @@ import static io.selvedge.model.EnumNames.kebab;
 import static io.selvedge.node.diagnostics.ServiceDiagnostics.ENDPOINTS_MAX;
 import static io.selvedge.node.diagnostics.ServiceDiagnostics.NOTES_MAX;
 
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.ServiceSpec;
@@ -89,7 +90,7 @@ record ServiceImportDiagnostics(
         List.copyOf(service.addresses(derived == null ? null : derived.spec())),
         service.ports().stream().map(port -> port.port() + "/" + port.protocol()).toList(),
         service.exporters().stream().map(Exporter::cluster).toList(),
-        service.conflicts().stream().map(ClusterSetService.Conflict::reason).toList());
+        service.conflicts().stream().map(ConditionCause::reason).toList());
   }
 
   boolean hasRemoteExporter() {

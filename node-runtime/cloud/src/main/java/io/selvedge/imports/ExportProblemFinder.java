@@ -2,21 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedGlobalService.Problem;
+import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.EndpointCandidate;
-import io.selvedge.replication.service.GlobalService;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Describes one global service with its exporters, conflicts and export problem. */
-record GlobalServiceImportBuilder(GlobalService service, ServiceImportInputs inputs) {
+/** Explains why other clusters cannot use a local Service that is meant to be exported. */
+final class ExportProblemFinder {
+  private ExportProblemFinder() {}
 
   /** Returns the reason why other clusters cannot use a local global Service, or null. */
-  static @Nullable Problem exportProblem(
+  static @Nullable ConditionCause exportProblem(
       @Nullable ServiceSpec local, List<EndpointCandidate> working, ServiceImportInputs inputs) {
     if (local == null || !local.options().global()) {
       return null;
@@ -24,7 +23,7 @@ record GlobalServiceImportBuilder(GlobalService service, ServiceImportInputs inp
     var clusterSet = inputs.clusterSet;
     var subject = "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
     if (!ExportedService.isGlobal(local)) {
-      return new Problem(
+      return new ConditionCause(
           "Unsupported",
           subject
               + (DerivedServiceNames.isDerived(local.name())
@@ -36,7 +35,7 @@ record GlobalServiceImportBuilder(GlobalService service, ServiceImportInputs inp
       return null;
     }
     if (!own.admission().mayExport(local.namespace())) {
-      return new Problem(
+      return new ConditionCause(
           "NamespaceNotPermitted",
           subject
               + ("cluster %s may not export from that namespace: add the namespace to"
@@ -44,34 +43,29 @@ record GlobalServiceImportBuilder(GlobalService service, ServiceImportInputs inp
                   .formatted(own.name(), clusterSet.host()));
     }
     var unshared = inputs.sharingProblem(working);
-    return unshared == null ? null : new Problem("NoSharedEndpoints", subject + unshared);
+    return unshared == null ? null : new ConditionCause("NoSharedEndpoints", subject + unshared);
   }
 
   /**
-   * Returns the global service.
-   *
-   * @param derived the derived Services that are within the limit
-   * @param problem the {@link #exportProblem} of the local Service, or null
+   * Returns the reason why other clusters cannot use a local Service with a ServiceExport, or null.
+   * A Service of a type that cannot be exported is already reported with the intent.
    */
-  ImportedGlobalService plan(List<DerivedService> derived, @Nullable Problem problem) {
-    return new ImportedGlobalService(
-        service.namespace(),
-        service.name(),
-        service.isHeadless(),
-        service.ports(),
-        service.exporters().stream()
-            .map(inputs::describe)
-            .sorted(Comparator.comparing(ImportedGlobalService.Exporter::cluster))
-            .toList(),
-        service.conflicts().stream()
-            .map(each ->
-                new Problem(
-                    each.kind() == GlobalService.Conflict.ConflictKind.TYPE
-                        ? "TypeConflict"
-                        : "PortConflict",
-                    each.message()))
-            .toList(),
-        derived,
-        problem);
+  static @Nullable String exportFailure(
+      @Nullable ServiceSpec local, List<EndpointCandidate> working, ServiceImportInputs inputs) {
+    if (local == null || !ExportedService.isInClusterSet(local)) {
+      return null;
+    }
+    var own = inputs.clusterSet.own();
+    var reason = inputs.imported.exportViolation(local);
+    if (reason == null) {
+      reason = inputs.sharingProblem(working);
+    } else if (own != null && !own.admission().mayExport(local.namespace())) {
+      reason +=
+          ": add the namespace to spec.exportNamespaces of its Cluster object on the host cluster "
+              + inputs.clusterSet.host();
+    }
+    return reason == null
+        ? null
+        : "Service %s has a ServiceExport, but %s".formatted(local.id(), reason);
   }
 }
