@@ -52,6 +52,11 @@ public final class PersistentSortedMap<K extends Comparable<? super K>, V> exten
     return withRoot(AvlTree.with(root, key, value));
   }
 
+  /** Returns the result of {@link #with}, or this map if the key already has an equal value. */
+  public PersistentSortedMap<K, V> withIfDifferent(K key, @Nullable V value) {
+    return Objects.equals(get(key), value) ? this : with(key, value);
+  }
+
   /** Returns the result of {@link #with} for all entries, but creates fewer objects. */
   public PersistentSortedMap<K, V> withAll(Map<K, ? extends @Nullable V> changes) {
     var entries = new ArrayList<Entry<K, ? extends @Nullable V>>(changes.entrySet());
@@ -71,6 +76,12 @@ public final class PersistentSortedMap<K extends Comparable<? super K>, V> exten
    */
   public List<K> changedKeys(PersistentSortedMap<K, ?> earlier) {
     return changedKeys(earlier, Integer.MAX_VALUE);
+  }
+
+  /** Compares any two maps like {@link #changedKeys}. A map of another class is sorted first. */
+  public static <K extends Comparable<? super K>, V> List<K> changedKeysBetween(
+      Map<K, V> before, Map<K, V> after) {
+    return before == after ? List.of() : copyOf(after).changedKeys(copyOf(before));
   }
 
   private List<K> changedKeys(PersistentSortedMap<K, ?> earlier, int limit) {

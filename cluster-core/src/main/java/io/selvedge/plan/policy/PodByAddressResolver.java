@@ -11,7 +11,6 @@ import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod;
-import io.selvedge.replication.policy.BucketedMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -142,7 +141,7 @@ public final class PodByAddressResolver {
 
     var snapshot = inputs.policies().snapshot();
     var cloudNow = snapshot == null ? Map.<String, PodIdentity>of() : snapshot.cloudPods();
-    for (var id : BucketedMap.changedKeys(cloudPods, cloudNow)) {
+    for (var id : PersistentSortedMap.changedKeysBetween(cloudPods, cloudNow)) {
       claimCloudPod(cloudPods.get(id), false, touched);
       claimCloudPod(cloudNow.get(id), true, touched);
     }
@@ -152,7 +151,7 @@ public final class PodByAddressResolver {
     var recordsNow = new LocalRecords(own, inputs.attachments(), inputs.runningPods());
     if (!recordsNow.equals(localRecords)) {
       var localNow = resolveLocalPods(recordsNow);
-      touched.addAll(BucketedMap.changedKeys(localPods, localNow));
+      touched.addAll(PersistentSortedMap.changedKeysBetween(localPods, localNow));
       localPods = localNow;
       localRecords = recordsNow;
     }
@@ -171,8 +170,9 @@ public final class PodByAddressResolver {
   private void updateNodes(PolicyInputs inputs, Set<IpAddress> touched) {
     var grantsNow = PersistentSortedMap.copyOf(inputs.nodes());
     var changed = new HashSet<>(grantsNow.changedKeys(grants));
-    changed.addAll(BucketedMap.changedKeys(nodePods, inputs.policies().nodePods()));
-    changed.addAll(BucketedMap.changedKeys(podAddresses, inputs.policies().podAddresses()));
+    changed.addAll(PersistentSortedMap.changedKeysBetween(nodePods, inputs.policies().nodePods()));
+    changed.addAll(
+        PersistentSortedMap.changedKeysBetween(podAddresses, inputs.policies().podAddresses()));
     grants = grantsNow;
     nodePods = inputs.policies().nodePods();
     podAddresses = inputs.policies().podAddresses();

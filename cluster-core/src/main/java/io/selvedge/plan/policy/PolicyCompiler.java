@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
@@ -14,7 +15,6 @@ import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
 import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
-import io.selvedge.replication.policy.BucketedMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -131,7 +131,7 @@ public final class PolicyCompiler {
 
   private void updatePods(
       Map<IpAddress, @Nullable PolicyPodAttributes> previous, Set<IpAddress> stale) {
-    stale.addAll(BucketedMap.changedKeys(localPods, resolver.localPods()));
+    stale.addAll(PersistentSortedMap.changedKeysBetween(localPods, resolver.localPods()));
     var changed = new TreeSet<>(previous.keySet());
     changed.addAll(stale);
     for (var address : changed) {
@@ -161,7 +161,7 @@ public final class PolicyCompiler {
     var before = matcher;
     var changed =
         before.listsAllNamespaces() == now.listsAllNamespaces()
-            ? BucketedMap.changedKeys(before.namespaces(), now.namespaces())
+            ? PersistentSortedMap.changedKeysBetween(before.namespaces(), now.namespaces())
             : List.copyOf(pods.keySet());
     for (var namespace : changed) {
       var members = pods.getOrDefault(namespace, Map.of());
@@ -195,7 +195,7 @@ public final class PolicyCompiler {
   /** Returns the old and new subjects of the changed policies whose pods need other chains. */
   private List<PodSelector> updatePolicies(Map<String, NetworkPolicy> now) {
     var subjects = new ArrayList<PodSelector>();
-    for (var id : BucketedMap.changedKeys(policies, now)) {
+    for (var id : PersistentSortedMap.changedKeysBetween(policies, now)) {
       var before = policies.get(id);
       var after = now.get(id);
       if (before != null) {

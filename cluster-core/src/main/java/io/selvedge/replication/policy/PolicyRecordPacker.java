@@ -7,6 +7,7 @@ import io.selvedge.model.Immutable;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
@@ -39,9 +40,10 @@ public final class PolicyRecordPacker {
   /** The ratio of capacity to content from which the pods of a node get no further parts. */
   private static final int MAX_SPARSENESS = 4;
 
-  private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
-  private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
-  private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
+  private PersistentSortedMap<String, NetworkPolicy> policies = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, SortedMap<String, String>> namespaces =
+      PersistentSortedMap.empty();
+  private PersistentSortedMap<String, PodIdentity> pods = PersistentSortedMap.empty();
   private final SortedMap<Integer, PolicySnapshotIndex.Entry> entries = new TreeMap<>();
   private final SortedMap<String, PolicySnapshotBucket> buckets = new TreeMap<>();
   private final ReferencedCloudPodFilter peers = new ReferencedCloudPodFilter();
@@ -67,7 +69,17 @@ public final class PolicyRecordPacker {
     policies = update(policies, source.policies(), dirty);
     namespaces = update(namespaces, source.namespaces(), dirty);
     pods = update(pods, peers.select(source, cloudNodes), dirty);
-    dirty.forEach(this::encode);
+    var policyBuckets = inBuckets(policies, dirty);
+    var namespaceBuckets = inBuckets(namespaces, dirty);
+    var podBuckets = inBuckets(pods, dirty);
+    for (int number : dirty) {
+      encode(
+          number,
+          new PolicySnapshotBucket.Content(
+              policyBuckets.getOrDefault(number, Map.of()),
+              namespaceBuckets.getOrDefault(number, Map.of()),
+              podBuckets.getOrDefault(number, Map.of())));
+    }
     return new PackedSnapshot(
         new PolicySnapshotIndex(intent.enabled(), intent.listsAllPods(), 0, entries),
         Immutable.sortedMap(buckets));
@@ -111,23 +123,30 @@ public final class PolicyRecordPacker {
     return policies;
   }
 
-  private static <V> BucketedMap<String, V> update(
-      BucketedMap<String, V> before, Map<String, V> desired, Set<Integer> dirty) {
-    var after = before;
-    for (var key : BucketedMap.changedKeys(before, desired)) {
-      after = after.with(key, desired.get(key));
-      dirty.add(PolicySnapshotBucket.bucketOf(key));
-    }
+  private static <V> PersistentSortedMap<String, V> update(
+      PersistentSortedMap<String, V> before, Map<String, V> desired, Set<Integer> dirty) {
+    var after = PersistentSortedMap.copyOf(desired);
+    after.changedKeys(before).forEach(key -> dirty.add(PolicySnapshotBucket.bucketOf(key)));
     return after;
   }
 
-  private void encode(int number) {
+  /** Returns the entries of the given buckets, by the number of their bucket. */
+  private static <V> Map<Integer, Map<String, V>> inBuckets(
+      Map<String, V> all, Set<Integer> numbers) {
+    var buckets = new HashMap<Integer, Map<String, V>>();
+    all.forEach((key, value) -> {
+      int number = PolicySnapshotBucket.bucketOf(key);
+      if (numbers.contains(number)) {
+        buckets.computeIfAbsent(number, _ -> new HashMap<>()).put(key, value);
+      }
+    });
+    return buckets;
+  }
+
+  private void encode(int number, PolicySnapshotBucket.Content content) {
     entries.remove(number);
     buckets.subMap(number + ".", number + "/").clear();
-    byte[] data =
-        PolicyRecordCodec.encode(
-            new PolicySnapshotBucket.Content(
-                policies.bucket(number), namespaces.bucket(number), pods.bucket(number)));
+    byte[] data = PolicyRecordCodec.encode(content);
     int parts = Math.ceilDiv(data.length, PART_BYTES);
     for (int part = 0; part < parts; part++) {
       int end = Math.min(data.length, (part + 1) * PART_BYTES);

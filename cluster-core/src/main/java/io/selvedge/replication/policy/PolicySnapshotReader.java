@@ -4,6 +4,7 @@ package io.selvedge.replication.policy;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
@@ -23,9 +24,11 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +50,10 @@ final class PolicySnapshotReader {
 
   private @Nullable Index current;
   private @Nullable Snapshot snapshot;
-  private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
-  private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
-  private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
+  private PersistentSortedMap<String, NetworkPolicy> policies = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, SortedMap<String, String>> namespaces =
+      PersistentSortedMap.empty();
+  private PersistentSortedMap<String, PodIdentity> pods = PersistentSortedMap.empty();
 
   /** The hashes of the records of the current snapshot, by bucket and part. */
   private final Map<Integer, List<Bytes>> hashes = new HashMap<>();
@@ -239,12 +243,15 @@ final class PolicySnapshotReader {
 
   private void adopt(Index index, Map<Integer, Bucket> replacements) {
     var payload = index.payload();
-    for (int number : List.copyOf(hashes.keySet())) {
+    for (int number : hashes.keySet()) {
       if (!payload.buckets().containsKey(number)) {
-        replace(number, PolicySnapshotBucket.Content.EMPTY, List.of());
+        replacements.put(number, new Bucket(List.of(), PolicySnapshotBucket.Content.EMPTY));
       }
     }
-    replacements.forEach((number, bucket) -> replace(number, bucket.content(), bucket.records()));
+    policies = replace(policies, replacements, PolicySnapshotBucket.Content::policies);
+    namespaces = replace(namespaces, replacements, PolicySnapshotBucket.Content::namespaces);
+    pods = replace(pods, replacements, PolicySnapshotBucket.Content::pods);
+    replacements.forEach((number, bucket) -> replaceRecords(number, bucket.records()));
     if (current != null) {
       removed.add(current.record().hash());
     }
@@ -261,11 +268,23 @@ final class PolicySnapshotReader {
             pods);
   }
 
-  private void replace(
-      int number, PolicySnapshotBucket.Content content, List<SignedRecord> records) {
-    policies = policies.withBucket(number, content.policies());
-    namespaces = namespaces.withBucket(number, content.namespaces());
-    pods = pods.withBucket(number, content.pods());
+  /** Replaces the objects of some buckets. An object that has not changed retains its identity. */
+  private static <V> PersistentSortedMap<String, V> replace(
+      PersistentSortedMap<String, V> before,
+      Map<Integer, Bucket> replacements,
+      Function<PolicySnapshotBucket.Content, Map<String, V>> objects) {
+    var changes = new HashMap<String, @Nullable V>();
+    for (var key : before.keySet()) {
+      if (replacements.containsKey(PolicySnapshotBucket.bucketOf(key))) {
+        changes.put(key, null);
+      }
+    }
+    replacements.values().forEach(bucket -> changes.putAll(objects.apply(bucket.content())));
+    changes.entrySet().removeIf(each -> Objects.equals(each.getValue(), before.get(each.getKey())));
+    return before.withAll(changes);
+  }
+
+  private void replaceRecords(int number, List<SignedRecord> records) {
     removed.addAll(hashes.getOrDefault(number, List.of()));
     hashes.remove(number);
     if (!records.isEmpty()) {

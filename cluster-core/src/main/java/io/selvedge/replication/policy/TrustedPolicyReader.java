@@ -5,6 +5,7 @@ package io.selvedge.replication.policy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
@@ -30,8 +31,8 @@ public final class TrustedPolicyReader {
   private final PolicySnapshotReader snapshots;
   private final Set<Subject> changedPods = new HashSet<>();
   private final Set<Subject> changedAddresses = new HashSet<>();
-  private BucketedMap<Subject, NodePods> nodePods = BucketedMap.empty();
-  private BucketedMap<Subject, PodAddresses> podAddresses = BucketedMap.empty();
+  private PersistentSortedMap<Subject, NodePods> nodePods = PersistentSortedMap.empty();
+  private PersistentSortedMap<Subject, PodAddresses> podAddresses = PersistentSortedMap.empty();
   private List<SignedRecord> saved = List.of();
   private List<RecordPublicKey> authorities = List.of();
   private @Nullable View view;
@@ -148,7 +149,7 @@ public final class TrustedPolicyReader {
             return old != null && old.equals(pod) ? old : pod;
           });
         }
-        nodePods = nodePods.with(node, new NodePods(pods));
+        nodePods = nodePods.withIfDifferent(node, new NodePods(pods));
         return;
       }
     }
@@ -171,7 +172,7 @@ public final class TrustedPolicyReader {
         !parts.isEmpty()
             && parts.stream().noneMatch(PodAddresses::withdrawn)
             && (complete || podAddresses.containsKey(node));
-    podAddresses = podAddresses.with(node, usable ? new PodAddresses(entries) : null);
+    podAddresses = podAddresses.withIfDifferent(node, usable ? new PodAddresses(entries) : null);
   }
 
   /** Returns the stored parts of the addresses that a node has signed with a key, in order. */

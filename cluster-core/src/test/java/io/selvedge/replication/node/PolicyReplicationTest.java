@@ -15,6 +15,7 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicySnapshotBucket;
@@ -28,7 +29,6 @@ import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.policy.BucketedMap;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.RecordVerifier;
@@ -146,7 +146,7 @@ class PolicyReplicationTest {
     var before = known();
     store(snapshot(FIRST, "web", "a", "b", "c"));
 
-    assertThat(BucketedMap.changedKeys(before, known())).containsExactly("shop/c");
+    assertThat(PersistentSortedMap.changedKeysBetween(before, known())).containsExactly("shop/c");
     assertThat(known().get("shop/a")).isSameAs(before.get("shop/a"));
     assertThat(effects)
         .filteredOn(ReplicaEffect.SavePolicySnapshot.class::isInstance)

@@ -13,6 +13,7 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
@@ -77,7 +78,8 @@ class PolicyRecordPackerTest {
     policies.add(allowing("new", "app7"));
     var after = packer.pack(intent(policies, pods), CLOUD);
 
-    assertThat(BucketedMap.changedKeys(before.buckets(), after.buckets())).hasSize(1);
+    assertThat(PersistentSortedMap.changedKeysBetween(before.buckets(), after.buckets()))
+        .hasSize(1);
     assertThat(after.buckets()).hasSize(PolicySnapshotBucket.COUNT);
     assertThat(RecordCodec.payload(after.index()).size()).isLessThan(7_000);
   }
