@@ -67,6 +67,7 @@
     <netty.version>4.2.21.Final</netty.version>
     <jib.version>0.28.1</jib.version>
     <commons-compress.version>1.28.0</commons-compress.version>
+    <cyclonedx.version>12.2.0</cyclonedx.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
@@ -386,6 +387,11 @@
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
+        <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>info.picocli</groupId>
+        <artifactId>picocli-codegen</artifactId>
         <version>${picocli.version}</version>
       </dependency>
       <dependency>

@@ -23,6 +23,11 @@
     </dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency>
+      <groupId>org.cyclonedx</groupId>
+      <artifactId>cyclonedx-core-java</artifactId>
+      <version>${cyclonedx.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
       <version>${commons-compress.version}</version>
@@ -54,6 +59,42 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Writes the man pages of target/dist into the directory man.directory; see release/common.sh. -->
+      <id>man</id>
+      <properties><dist>${project.basedir}/../target/dist</dist></properties>
+      <build>
+        <defaultGoal>exec:java asciidoctor:process-asciidoc</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.3</version>
+            <dependencies>
+              <dependency><groupId>info.picocli</groupId><artifactId>picocli-codegen</artifactId><version>${picocli.version}</version></dependency>
+            </dependencies>
+            <configuration>
+              <mainClass>io.selvedge.devtools.ManPageSources</mainClass>
+              <arguments>${man.sources}</arguments>
+              <includeProjectDependencies>false</includeProjectDependencies>
+              <includePluginDependencies>true</includePluginDependencies>
+              <additionalClasspathElements>${dist}/selvedge.jar,${dist}/dev/devtools.jar</additionalClasspathElements>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.asciidoctor</groupId>
+            <artifactId>asciidoctor-maven-plugin</artifactId>
+            <version>3.2.0</version>
+            <configuration>
+              <backend>manpage</backend>
+              <sourceDirectory>${man.sources}</sourceDirectory>
+              <outputDirectory>${man.directory}</outputDirectory>
+              <attributes><reproducible>true</reproducible><mansource>Selvedge</mansource></attributes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- ./selvedge package stages the files and then runs this profile. -->
       <id>deb</id>

@@ -14,7 +14,7 @@ class_path() { unzip -p "$dist/$1.jar" META-INF/MANIFEST.MF | tr -d '\r\n ' | gr
 
 # Usage: write_manuals SHARE ZSH_DIRECTORY SELVEDGE... Writes the man pages and the shell completions below SHARE.
 write_manuals() {
-  local shell to
+  local shell to sources
   for shell in bash zsh fish; do
     case $shell in
       bash) to=bash-completion/completions/selvedge ;;
@@ -23,7 +23,9 @@ write_manuals() {
     esac
     "${@:3}" completion $shell | install -Dm644 /dev/stdin "$1/$to"
   done
-  "${@:3}" man --to "$1/man/man1" >/dev/null
+  sources="$(mktemp -d)"
+  "$checkout/mvnw" -q -B -f "$checkout/deploy" -Pman -Dman.sources="$sources" -Dman.directory="$1/man/man1" >&2
+  rm -r "$sources"
 }
 
 # Usage: write_tar FILE DIRECTORY. The same content always produces the same bytes.

@@ -19,6 +19,7 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli-codegen</artifactId></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 

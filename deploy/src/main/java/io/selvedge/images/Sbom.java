@@ -2,23 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.images;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.github.packageurl.MalformedPackageURLException;
+import com.github.packageurl.PackageURLBuilder;
 import java.io.IOException;
 import java.io.StringReader;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.cyclonedx.Version;
+import org.cyclonedx.exception.GeneratorException;
+import org.cyclonedx.generators.BomGeneratorFactory;
+import org.cyclonedx.model.Bom;
+import org.cyclonedx.model.Component;
+import org.cyclonedx.model.Component.Type;
+import org.cyclonedx.model.LicenseChoice;
+import org.cyclonedx.model.Metadata;
+import org.cyclonedx.model.license.Expression;
 
 /**
  * Writes the software bill of materials (SBOM) of a released file in CycloneDX 1.6 format. The SBOM
@@ -29,14 +35,6 @@ final class Sbom {
   private static final Pattern ARTIFACT =
       Pattern.compile("(?m)^ +([^:\\s]+):([^:]+):jar:(?:([^:]+):)?([^:]+):(?:compile|runtime)\\b");
   private static final Pattern FIELD = Pattern.compile("(?m)^(\\w+): (.*)$");
-
-  @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  private record Component(
-      String type, String name, String version, String purl, List<Map<String, String>> licenses) {
-    Component(String type, String name, String version, String purl) {
-      this(type, name, version, purl, List.of());
-    }
-  }
 
   /** The Maven dependencies of the build, keyed by jar file name. */
   private final Map<String, Component> jars = new HashMap<>();
@@ -51,23 +49,20 @@ final class Sbom {
         .matcher(Files.readString(libraries))
         .results()
         .forEach(each -> {
-          var name = each.group(2);
-          var version = each.group(4);
           var classifier = each.group(3);
-          var purl = "pkg:maven/%s/%s@%s".formatted(each.group(1), name, version);
+          var purl = purl("maven", each.group(2), each.group(4)).withNamespace(each.group(1));
+          if (classifier != null) {
+            purl.withQualifier("classifier", classifier);
+          }
+          var suffix = classifier == null ? "" : "-" + classifier;
           jars.put(
-              name + "-" + version + (classifier == null ? "" : "-" + classifier) + ".jar",
-              new Component(
-                  "library",
-                  name,
-                  version,
-                  classifier == null ? purl : purl + "?classifier=" + classifier));
+              each.group(2) + "-" + each.group(4) + suffix + ".jar", component(Type.LIBRARY, purl));
         });
   }
 
   /** Writes the SBOM of a container image. */
   void write(Path file, String image, String version, List<Path> layers) throws IOException {
-    writeDocument(file, "container", image, version, componentsIn(layers, version));
+    writeDocument(file, Type.CONTAINER, image, version, componentsIn(layers, version));
   }
 
   /** Writes the SBOM of an unpacked archive or package, with its Java runtime if it has one. */
@@ -78,10 +73,9 @@ final class Sbom {
       var release = new Properties();
       release.load(new StringReader(Files.readString(runtime)));
       var java = release.getProperty("JAVA_VERSION", "").replace("\"", "");
-      components.add(
-          new Component("platform", "openjdk", java, "pkg:generic/openjdk@" + urlEncode(java)));
+      components.add(component(Type.PLATFORM, purl("generic", "openjdk", java)));
     }
-    writeDocument(file, "application", name, version, components);
+    writeDocument(file, Type.APPLICATION, name, version, components);
   }
 
   /** Writes the SBOM of the chart, which lists its images. Each is given as NAME@DIGEST. */
@@ -89,53 +83,58 @@ final class Sbom {
     var components = new ArrayList<Component>();
     for (var image : images) {
       var parts = image.split("@", 2);
-      var purl = "pkg:oci/%s@%s".formatted(parts[0], urlEncode(parts[1]));
-      components.add(new Component("container", parts[0], version, purl));
+      var component = component(Type.CONTAINER, purl("oci", parts[0], parts[1]));
+      component.setVersion(version);
+      components.add(component);
     }
-    writeDocument(file, "application", "selvedge-chart", version, components);
+    writeDocument(file, Type.APPLICATION, "selvedge-chart", version, components);
   }
 
-  private Collection<Component> componentsIn(List<Path> layers, String version) throws IOException {
-    SortedMap<String, Component> components = new TreeMap<>();
+  private List<Component> componentsIn(List<Path> layers, String version) throws IOException {
+    var components = new TreeSet<>(Comparator.comparing(Component::getPurl));
     for (var layer : layers) {
       try (var files = Files.walk(layer)) {
         for (var each : files.filter(Files::isRegularFile).toList()) {
           var directory = each.resolveSibling("");
-          if (directory.endsWith("status.d") || directory.endsWith("dist/lib")) {
-            var component = directory.endsWith("status.d") ? ofPackage(each) : ofJar(each);
-            components.put(component.purl(), component);
+          if (directory.endsWith("status.d")) {
+            components.add(ofPackage(each));
+          } else if (directory.endsWith("dist/lib")) {
+            components.add(ofJar(each));
           } else if (each.endsWith("libstrongswan-selvedge-esp.so")) {
-            var purl = "pkg:generic/selvedge-esp@" + urlEncode(version);
-            var licenses = List.of(Map.of("expression", "GPL-2.0-or-later"));
-            components.put(purl, new Component("library", "selvedge-esp", version, purl, licenses));
+            var plugin = component(Type.LIBRARY, purl("generic", "selvedge-esp", version));
+            var license = new LicenseChoice();
+            license.setExpression(new Expression("GPL-2.0-or-later"));
+            plugin.setLicenses(license);
+            components.add(plugin);
           } else if (each.endsWith("go-modules")) {
             for (var module : Files.readAllLines(each)) {
               var parts = module.split("@", 2);
-              components.put(
-                  module, new Component("library", parts[0], parts[1], "pkg:golang/" + module));
+              var component = component(Type.LIBRARY, parts[0], parts[1]);
+              component.setPurl("pkg:golang/" + module);
+              components.add(component);
             }
           }
         }
       }
     }
-    return components.values();
+    return List.copyOf(components);
   }
 
   private static void writeDocument(
-      Path file, String type, String name, String version, Collection<Component> components)
+      Path file, Type type, String name, String version, List<Component> components)
       throws IOException {
-    var json = new ObjectMapper();
-    var bom =
-        json.createObjectNode()
-            .put("bomFormat", "CycloneDX")
-            .put("specVersion", "1.6")
-            .put("version", 1);
-    bom.withObject("/metadata/component")
-        .put("type", type)
-        .put("name", name)
-        .put("version", version);
-    bom.set("components", json.valueToTree(components));
-    Files.writeString(file, bom.toPrettyString() + "\n");
+    var metadata = new Metadata();
+    metadata.setTimestamp(null); // The build is reproducible.
+    metadata.setComponent(component(type, name, version));
+    var bom = new Bom();
+    bom.setMetadata(metadata);
+    bom.setComponents(components);
+    try {
+      Files.writeString(
+          file, BomGeneratorFactory.createJson(Version.VERSION_16, bom).toJsonString(true) + "\n");
+    } catch (GeneratorException failed) {
+      throw new IOException("failed to write " + file, failed);
+    }
   }
 
   private Component ofJar(Path jar) throws IOException {
@@ -156,19 +155,34 @@ final class Sbom {
     var name = fields.getOrDefault("Package", "");
     var version = fields.getOrDefault("Version", "");
     var source = fields.getOrDefault("Source", name).replaceFirst(" .*", "");
-    return new Component(
-        "library",
-        name,
-        version,
-        "pkg:deb/debian/%s@%s?arch=%s&distro=debian-13&upstream=%s"
-            .formatted(
-                urlEncode(name),
-                urlEncode(version),
-                fields.get("Architecture"),
-                urlEncode(source)));
+    return component(
+        Type.LIBRARY,
+        purl("deb", name, version)
+            .withNamespace("debian")
+            .withQualifier("arch", fields.get("Architecture"))
+            .withQualifier("distro", "debian-13")
+            .withQualifier("upstream", source));
   }
 
-  private static String urlEncode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("%7E", "~");
+  private static PackageURLBuilder purl(String type, String name, String version) {
+    return PackageURLBuilder.aPackageURL().withType(type).withName(name).withVersion(version);
+  }
+
+  private static Component component(Type type, PackageURLBuilder purl) {
+    var component = component(type, purl.getName(), purl.getVersion());
+    try {
+      component.setPurl(purl.build());
+    } catch (MalformedPackageURLException invalid) {
+      throw new IllegalArgumentException(invalid);
+    }
+    return component;
+  }
+
+  private static Component component(Type type, String name, String version) {
+    var component = new Component();
+    component.setType(type);
+    component.setName(name);
+    component.setVersion(version);
+    return component;
   }
 }

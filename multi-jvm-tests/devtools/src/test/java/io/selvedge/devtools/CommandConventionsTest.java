@@ -30,7 +30,7 @@ class CommandConventionsTest {
       Set.of(
           ("backup,cds-train,cert verify,cert view,cluster list,"
                   + "completion,console,describe,diff,dns-log,doctor,"
-                  + "get,help,history,man,node,"
+                  + "get,help,history,node,"
                   + "ping,resolve,rollout,service,status,support-bundle,swanctl,"
                   + "validate,version,why-not")
               .split(","));

@@ -45,7 +45,6 @@ public final class Selvedge {
           "history",
           "install",
           "invite",
-          "man",
           "ping",
           "revoke",
           "rollback",
@@ -177,7 +176,6 @@ public final class Selvedge {
       case "authority" -> new AuthorityCommand();
       case "clean-nodes" -> new CleanNodesCommand();
       case "cluster" -> new ClusterSetCommand();
-      case "man" -> new ManPageCommand();
       case "completion" -> new CompletionCommand();
       case "connectivity" -> new ConnectivityCommand();
       case "console" -> new ConsoleCommand();
