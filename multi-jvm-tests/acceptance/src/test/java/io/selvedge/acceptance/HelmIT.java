@@ -592,7 +592,7 @@ class HelmIT {
       assertThat(runOnHost(node, "cat /var/log/pods/selvedge_*/node/*.log"))
           .as(node)
           .contains(" INFO ")
-          .doesNotContain(" WARN ", " ERROR ", "selvedge invite", "manual cluster");
+          .doesNotContain("WARN", "ERROR", "selvedge invite", "manual cluster");
     }
   }
 

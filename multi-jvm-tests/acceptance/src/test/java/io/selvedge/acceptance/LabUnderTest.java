@@ -402,7 +402,7 @@ final class LabUnderTest implements AutoCloseable {
     return lab().topology().nodes().stream()
         .flatMap(node ->
             lab().process(node.name()).logTail(Integer.MAX_VALUE).stream()
-                .filter(line -> line.matches("\\S+ (WARN|ERROR) .*"))
+                .filter(line -> line.matches("(\\S+ |\\[)(WARN|ERROR).*"))
                 .map(line -> node.name() + ": " + line))
         .toList();
   }
