@@ -5,12 +5,11 @@ package io.selvedge.actors.audit;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.selvedge.actors.persistence.Journal;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.membership.AkkaClusterComponent;
-import io.selvedge.model.Problem;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +18,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class JournalPruningScheduler implements AkkaClusterComponent {
   private static final Logger LOG = LoggerFactory.getLogger(JournalPruningScheduler.class);
+  private final FailureReporter failure =
+      new FailureReporter(
+          "audit-retention", "check the database, and wait up to an hour for the next attempt");
 
   /**
    * The delay after a failed pass, and of the first pass. A host that has just booted sets its
@@ -31,7 +33,7 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
   private final Journal journal;
   private final AuditRetention retention;
   private final InstantSource clock;
-  private volatile List<Problem> problems = List.of();
+  private volatile Duration delay = SHORT_DELAY;
 
   public JournalPruningScheduler(Journal journal, AuditRetention retention, InstantSource clock) {
     this.journal = journal;
@@ -42,16 +44,11 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
   @Override
   public void startOn(ActorSystem<?> system) {
     if (!retention.retainsAll()) {
-      schedule(system, SHORT_DELAY);
+      schedule(system);
     }
   }
 
-  /** Returns the error of the last pass with its fix, or nothing if it succeeded. Thread-safe. */
-  public List<Problem> problems() {
-    return problems;
-  }
-
-  private void schedule(ActorSystem<?> system, Duration delay) {
+  private void schedule(ActorSystem<?> system) {
     var _ =
         system
             .scheduler()
@@ -61,7 +58,7 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
                   try {
                     prune(system);
                   } finally {
-                    schedule(system, problems.isEmpty() ? INTERVAL : SHORT_DELAY);
+                    schedule(system);
                   }
                 },
                 system.dispatchers().lookup(DispatcherSelector.blocking()));
@@ -82,7 +79,8 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
       if (result.failed() > 0) {
         report("%d objects failed, such as %s".formatted(result.failed(), result.problem()));
       } else {
-        problems = List.of();
+        failure.clear();
+        delay = INTERVAL;
       }
     } catch (SQLException | RuntimeException failed) {
       report(failed.toString());
@@ -90,12 +88,7 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
   }
 
   private void report(String cause) {
-    var problem =
-        Problem.error(
-            "failed to delete expired events from the journal (%s)"
-                .formatted(cause.lines().findFirst().orElse("")),
-            "check the database, and wait up to an hour for the next attempt");
-    LOG.warn("{}", problem);
-    problems = List.of(problem);
+    failure.persists("failed to delete expired events from the journal: " + cause, null);
+    delay = SHORT_DELAY;
   }
 }

@@ -10,10 +10,13 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.Sql;
 import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.failure.FailureReporter;
+import io.selvedge.model.Problem;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,13 +45,15 @@ class JournalPruningSchedulerTest {
 
   @Test
   void runsPeriodicallyAndReportsAFailureUntilARetrySucceeds() throws Exception {
-    var pruning = start(new AuditRetention(Duration.ofDays(400)));
+    var problems = new ConcurrentHashMap<String, Problem>();
+    FailureReporter.publishTo((code, problem) -> problems.compute(code, (_, _) -> problem));
+    start(new AuditRetention(Duration.ofDays(400)));
     assertNextPassAfter(Duration.ofHours(1));
-    assertThat(pruning.problems()).isEmpty();
+    assertThat(problems.values()).isEmpty();
 
     execute("ALTER TABLE snapshot RENAME TO hidden");
     assertNextPassAfter(Duration.ofHours(6));
-    assertThat(pruning.problems())
+    assertThat(problems.values())
         .singleElement()
         .asString()
         .contains("failed to delete expired events", "snapshot", "check the database")
@@ -56,7 +61,7 @@ class JournalPruningSchedulerTest {
 
     execute("ALTER TABLE hidden RENAME TO snapshot");
     assertNextPassAfter(Duration.ofHours(1));
-    assertThat(pruning.problems()).isEmpty();
+    assertThat(problems.values()).isEmpty();
     assertNextPassAfter(Duration.ofHours(6));
   }
 
@@ -67,12 +72,11 @@ class JournalPruningSchedulerTest {
     assertThat(passes).hasValue(0);
   }
 
-  private JournalPruningScheduler start(AuditRetention retention) {
+  private void start(AuditRetention retention) {
     var pruning =
         new JournalPruningScheduler(
             journal, retention, () -> Instant.ofEpochSecond(passes.incrementAndGet()));
     pruning.startOn(kit.system());
-    return pruning;
   }
 
   private void assertNextPassAfter(Duration delay) {

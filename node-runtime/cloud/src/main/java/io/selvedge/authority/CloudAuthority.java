@@ -68,7 +68,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -173,10 +172,9 @@ public final class CloudAuthority implements NodeAuthority {
       batcher.addListener(publish);
       var entities = new ShardedEntities(journal, cores, batcher::add);
       var progress = new AtomicReference<>(IntentController.Progress.NONE);
-      var pruning =
-          new JournalPruningScheduler(journal, parameters.retention(), InstantSource.system());
+
       Supplier<InMemoryAuthorityStatus> live =
-          () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
+          () -> liveStatus(api.lastSeen().get(), progress.get());
       var trail = new JdbcAuditTrail(journal.reads());
       var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
       var status =
@@ -211,7 +209,10 @@ public final class CloudAuthority implements NodeAuthority {
                       journal, () -> controller != null && controller.isStarting()))
               .and(createEndpoints(parameters, tls, audit, journal));
       if (controller != null) {
-        component = component.and(pruning);
+        component =
+            component.and(
+                new JournalPruningScheduler(
+                    journal, parameters.retention(), InstantSource.system()));
       }
       if (status != null) {
         component = component.and(new SingletonLeaderElection("kubernetes-status", status::leader));
@@ -304,11 +305,8 @@ public final class CloudAuthority implements NodeAuthority {
   }
 
   private static InMemoryAuthorityStatus liveStatus(
-      Map<String, Instant> lastSeen,
-      IntentController.Progress progress,
-      JournalPruningScheduler pruning) {
-    var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
-    return new InMemoryAuthorityStatus(lastSeen, problems.toList(), progress.manifestHash());
+      Map<String, Instant> lastSeen, IntentController.Progress progress) {
+    return new InMemoryAuthorityStatus(lastSeen, progress.problems(), progress.manifestHash());
   }
 
   @Override
