@@ -10,6 +10,8 @@ package io.selvedge.model;
  * @param cause the reason for the health, shortened to fit into a report
  */
 public record HealthChange(Level level, long ageMillis, String cause) {
+  /** The cause of a healthy state that follows no recorded outage. */
+  public static final String FIRST_RESULT = "first result after the agent started";
 
   public static final long MAX_AGE_MILLIS = 3_600_000;
 

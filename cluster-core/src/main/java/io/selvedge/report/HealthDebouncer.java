@@ -160,7 +160,7 @@ public final class HealthDebouncer {
           new HealthChange(
               HealthChange.Level.HEALTHY,
               now - currentSince,
-              open ? describeRecovery() : "first result after the agent started"));
+              open ? describeRecovery() : HealthChange.FIRST_RESULT));
     }
     outage = null;
     return changes;

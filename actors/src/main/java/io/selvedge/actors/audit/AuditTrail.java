@@ -83,7 +83,7 @@ public interface AuditTrail {
             epoch-opened tunnel-reports-acked reports-lost lost-reports-placeholder plan-changed
             planned-peer-range tunnel-noted rekeyed record-ignored\
             """
-                .split("\\s"));
+                .split("\\s", -1));
 
     public Query {
       if (after < 0) {

@@ -9,6 +9,7 @@ import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Subject;
@@ -100,6 +101,9 @@ final class NodeEventMapper {
           when it.stage() == TunnelStage.PLANNED
               || it.stage() == TunnelStage.REKEYED
               || (it.stage() == TunnelStage.ESTABLISHED && it.cause().preexisting()) ->
+          "tunnel-noted";
+      case Report.Health it
+          when it.peer() != null && it.change().cause().equals(HealthChange.FIRST_RESULT) ->
           "tunnel-noted";
       default -> AuditEventMapper.eventName(report);
     };

@@ -127,7 +127,7 @@ abstract class AuditTrailContract {
   }
 
   @Test
-  void showsOnlySuspiciousRejectionsByDefault() throws Exception {
+  void hidesRoutineReportsByDefault() throws Exception {
     record(List.of(factory.declared(1, "edge1", "plant-a", 0)));
     for (var reason : List.of("BAD_SIGNATURE: x", "NOT_A_NEIGHBOUR: x", "NOT_A_NODE: x")) {
       record(
@@ -136,7 +136,10 @@ abstract class AuditTrailContract {
                   1, new Report.RecordRejected("edge2", 1, ReportCause.of(reason)), 5)));
     }
 
-    assertThat(entries(new Query(null, "edge1", null, null, 0, 10, true))).hasSize(4);
+    var first = new HealthChange(HealthChange.Level.HEALTHY, 0, HealthChange.FIRST_RESULT);
+    record(List.of(factory.nodeReport(1, new Report.Health(AuditEventFactory.node(2), first), 6)));
+
+    assertThat(entries(new Query(null, "edge1", null, null, 0, 10, true))).hasSize(5);
     assertThat(entries(new Query(null, "edge1", null, null, 0, 2, false)))
         .extracting(HistoryEntry::event)
         .containsExactly("declared", "record-rejected");
