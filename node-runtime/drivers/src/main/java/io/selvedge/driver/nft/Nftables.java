@@ -196,11 +196,11 @@ public final class Nftables implements AutoCloseable {
    * counters. Replaces the table if that is impossible, and then returns false.
    */
   public boolean install(NftTable table) throws IOException {
-    return install(table, () -> table);
+    return install(table, () -> List.of(table));
   }
 
-  /** Like {@link #install(NftTable)}, but with other content for a table that must be replaced. */
-  public boolean install(NftTable table, Supplier<NftTable> replacement) throws IOException {
+  /** Like {@link #install(NftTable)}, but writes other tables, in order, if it must be replaced. */
+  public boolean install(NftTable table, Supplier<List<NftTable>> replacements) throws IOException {
     // Two threads that both find a shared chain missing would both add its rules.
     synchronized (table.name()) {
       var installed = read(table.name());
@@ -217,7 +217,9 @@ public final class Nftables implements AutoCloseable {
             "replacing the nftables table {}, because it cannot be updated in place: {}",
             table.name().fullName(),
             incompatibleObject.getMessage());
-        replace(replacement.get());
+        for (var replacement : replacements.get()) {
+          replace(replacement);
+        }
         return false;
       }
     }

@@ -114,8 +114,7 @@ public final class NftPolicyTable implements PolicyTable {
     nftables.startTracking();
     repairs = 0;
     var found = new EnumMap<NftTableName, PolicyTableState>(NftTableName.class);
-    var fixed =
-        install(bridge, podCidrs, (rules, family) -> found.put(family, repair(rules, family)));
+    var fixed = install(bridge, podCidrs, (rules, family) -> repair(rules, family, found));
     var next = new PolicyTranslator(fixed, all);
     var desired = next.start(all);
     var inet = found.getOrDefault(NftTableName.POLICY, new PolicyTableState()).sets();
@@ -304,13 +303,22 @@ public final class NftPolicyTable implements PolicyTable {
     return rules;
   }
 
-  /** Makes the fixed rules of a table current, and returns the table's remaining content. */
-  private PolicyTableState repair(PolicyFixedRules rules, NftTableName family) throws IOException {
+  /** Makes the fixed rules of a table current, and stores the table's remaining content. */
+  private void repair(
+      PolicyFixedRules rules, NftTableName family, Map<NftTableName, PolicyTableState> found)
+      throws IOException {
     var fixed = rules.table(family, false);
     var table = nftables.read(family);
     if (table == null || !table.matches(fixed)) {
-      // If the table must be replaced, the ports stay closed until the next write.
-      nftables.install(fixed, () -> rules.table(family, true));
+      // If the table must be replaced, the ports stay closed until the next write. The port filter
+      // closes first, because its open ports would admit packets while the policies are missing.
+      var closed = family == NftTableName.POLICY ? rules.families().reversed() : List.of(family);
+      boolean kept =
+          nftables.install(
+              fixed, () -> closed.stream().map(each -> rules.table(each, true)).toList());
+      if (!kept && closed.size() > 1) {
+        repair(rules, NftTableName.POLICY_BRIDGE, found);
+      }
       repairs++;
       table = nftables.read(family);
     }
@@ -348,7 +356,7 @@ public final class NftPolicyTable implements PolicyTable {
         state.sets().put(object.getKey(), elements(family, object.getKey()));
       }
     }
-    return withoutObservedSets(Map.of(family, state)).getOrDefault(family, state);
+    found.putAll(withoutObservedSets(Map.of(family, state)));
   }
 
   private Set<NftElement> elements(NftTableName family, String set) throws IOException {

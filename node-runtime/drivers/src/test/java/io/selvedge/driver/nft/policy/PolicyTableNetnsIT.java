@@ -519,6 +519,38 @@ class PolicyTableNetnsIT {
   }
 
   @Test
+  void closesThePortsBeforeItReplacesTheTableWithThePolicies() throws IOException {
+    var server = pod(2, false);
+    var all = openPorts(2, 3);
+    all.addAll(isolate(server, Hook.INGRESS));
+    sync(all);
+    // The empty chain requires a repair, which the other priority makes impossible in place.
+    var incompatible =
+        """
+        flush chain inet selvedge-policy input_stateless
+        flush chain inet selvedge-policy input
+        delete chain inet selvedge-policy input
+        add chain inet selvedge-policy input { type filter hook input priority 77; }
+        """;
+    node.exec("nft -f -", incompatible);
+    assertThat(connects(remote(false), server)).isFalse();
+
+    var failsAfterReplacement =
+        "in=$(cat); echo \"$in\" | \"$@\" && case $in in *'delete table inet'*) exit 9; esac";
+    var commands = new CommandRunner(List.of("sh", "-c", failsAfterReplacement, "sh"));
+    try (var interrupted = open(commands.inNamespace(node.path()), state)) {
+      assertThatThrownBy(() -> interrupted.sync("cni0", CIDRS, all)).hasMessageContaining("code 9");
+    }
+    assertThat(connects(remote(false), server)).isFalse();
+
+    node.exec("nft -f -", incompatible);
+    sync(all);
+    assertThat(connects(remote(false), server)).isFalse();
+    assertThat(connects(remote(false), pod(3, false))).isTrue();
+    assertThat(table.sync("cni0", CIDRS, all)).isZero();
+  }
+
+  @Test
   void changesToOtherTablesRequireNoSync() throws Exception {
     var touched = new Semaphore(0);
     try (var monitor = node.inside(() -> new KernelMonitor(Set.of()))) {
