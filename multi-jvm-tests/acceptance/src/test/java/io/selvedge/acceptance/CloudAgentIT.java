@@ -143,7 +143,7 @@ class CloudAgentIT {
     boolean calico = EXAMPLE.endsWith("calico");
     var rule = "iptables -%s FORWARD -i flannel.1 -j DROP";
     fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD DROP" : rule.formatted("I"));
-    awaitFault("cloud1", "relay", "chain FORWARD");
+    awaitFault("cloud1", "firewall", "relayed traffic");
 
     fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD ACCEPT" : rule.formatted("D"));
   }

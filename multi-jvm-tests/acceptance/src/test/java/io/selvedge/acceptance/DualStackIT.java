@@ -159,10 +159,12 @@ class DualStackIT {
   }
 
   private static boolean reportsIpv6Dropped(String peer, String chain) {
-    var tunnel = fabric.status("edge4").tunnel(peer);
+    var status = fabric.status("edge4");
+    var tunnel = status.tunnel(peer);
     return tunnel != null
         && tunnel.health().equals("degraded")
-        && tunnel.fault().contains("chain " + chain + " of table ip6 filter");
+        && tunnel.fault().contains("(iptables) blocks pod traffic")
+        && status.faults().getOrDefault("firewall", "").contains("ip6tables -A " + chain);
   }
 
   /**

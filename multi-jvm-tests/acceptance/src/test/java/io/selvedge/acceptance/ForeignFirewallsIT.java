@@ -35,24 +35,23 @@ class ForeignFirewallsIT extends HostileHost {
 
   @Test
   void identifiesChainThatDropsForwardedPackets() {
-    var chain = "chain FORWARD of table ip filter (its policy)";
+    var cause = "firewall (iptables) blocks pod traffic";
     try (var _ =
         applyForeignChange("edge1", "iptables -P FORWARD DROP", "iptables -P FORWARD ACCEPT")) {
-      assertDownBecauseOf("edge1", "edge4", chain);
-      assertDownBecauseOf("edge1", "cloud1", chain);
+      assertDownBecauseOf("edge1", "edge4", cause);
+      assertDownBecauseOf("edge1", "cloud1", cause);
     }
     assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
 
-    var firewalld =
+    var stateful =
         """
-        add table inet firewalld
-        add chain inet firewalld filter_FORWARD { type filter hook forward priority 10; }
-        add rule inet firewalld filter_FORWARD ct state established,related accept
-        add rule inet firewalld filter_FORWARD reject with icmpx admin-prohibited
+        add table inet stateful
+        add chain inet stateful forward { type filter hook forward priority 10; }
+        add rule inet stateful forward ct state established,related accept
+        add rule inet stateful forward reject with icmpx admin-prohibited
         """;
-    try (var _ =
-        applyForeignChange("edge1", "nft " + firewalld, "nft delete table inet firewalld")) {
-      assertDownBecauseOf("edge1", "edge4", "chain filter_FORWARD of table inet firewalld");
+    try (var _ = applyForeignChange("edge1", "nft " + stateful, "nft delete table inet stateful")) {
+      assertDownBecauseOf("edge1", "edge4", "(nftables table inet stateful) blocks pod traffic");
       assertThat(Await.until(TIMEOUT, () -> !tunnel("edge4", "edge1").health().equals("healthy")))
           .as(
               "the peer detects the fault, although the firewall still passes"
@@ -70,7 +69,7 @@ class ForeignFirewallsIT extends HostileHost {
       assertThat(
               Await.until(
                   TCP_PROBE_INTERVAL.plus(TIMEOUT),
-                  () -> fault("edge1", "edge4").contains("chain FORWARD")))
+                  () -> fault("edge1", "edge4").contains("(iptables) blocks pod traffic")))
           .as("%s", tunnel("edge1", "edge4"))
           .isTrue();
     }
@@ -104,7 +103,9 @@ class ForeignFirewallsIT extends HostileHost {
       assertThat(
               Await.until(
                   TIMEOUT.multipliedBy(3),
-                  () -> faults("cloud1").anyMatch(it -> it.contains("chain FORWARD"))))
+                  () ->
+                      faults("cloud1")
+                          .anyMatch(it -> it.contains("(iptables) blocks relayed traffic"))))
           .isTrue();
       assertThat(Await.until(TIMEOUT, () -> tunnel("edge3", "edge4").health().equals("down")))
           .isTrue();
@@ -150,7 +151,7 @@ class ForeignFirewallsIT extends HostileHost {
     var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
     try (var pinger = fabric.ping("edge1", "cloud1")) {
       try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
-        assertFault("cloud1", "edge1", "chain INPUT");
+        assertFault("cloud1", "edge1", "(iptables) blocks tunnels");
         assertFault("edge1", "cloud1", "are blocked");
       }
       LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
@@ -166,7 +167,7 @@ class ForeignFirewallsIT extends HostileHost {
               Await.until(
                   Duration.ofMinutes(2),
                   () ->
-                      fault("edge4", "edge1").contains("chain INPUT")
+                      fault("edge4", "edge1").contains("(iptables) blocks tunnels")
                           && fault("edge1", "edge4").contains("10.99.4.2")))
           .as("%s, %s", tunnel("edge4", "edge1"), tunnel("edge1", "edge4"))
           .isTrue();
@@ -179,7 +180,7 @@ class ForeignFirewallsIT extends HostileHost {
   void reportsRuleThatBlocksFabricAddresses() {
     var drop = "iptables -%s INPUT -s 100.64.0.0/10 ! -i tailscale0 -j DROP";
     try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
-      assertFaultReported("edge1", "cannot receive records");
+      assertFaultReported("edge1", "(iptables) blocks gossip");
     }
     assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
   }

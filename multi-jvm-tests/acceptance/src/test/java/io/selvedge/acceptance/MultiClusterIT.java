@@ -119,7 +119,7 @@ class MultiClusterIT {
           """
           edge1  | ip rule %s pref 1 to %s blackhole   | add | del | a routing rule
           cloud1 | ip rule %s pref 208 to %s prohibit  | add | del | a routing rule
-          edge1  | iptables %s FORWARD -d %s -j DROP   | -I  | -D  | chain FORWARD of table ip filter
+          edge1  | iptables %s FORWARD -d %s -j DROP   | -I  | -D  | (iptables) blocks other clusters
           """)
   void doctorNamesHostRuleThatBlocksOnlyAnotherCluster(
       String node, String rule, String add, String delete, String cause) {
@@ -132,16 +132,16 @@ class MultiClusterIT {
     var command =
         cluster.netns("cloud1").command(JvmCommand.of(DevTools.class.getName(), arguments));
     Supplier<String> doctor = () -> ProcessRunner.run(command, "").out();
-    assertThat(doctor.get()).doesNotContain("in another cluster");
+    assertThat(doctor.get()).doesNotContain("in another cluster", cause);
     host.runOrThrow(rule.formatted(add, remote).split(" ", -1));
     try {
       Await.until(TIMEOUT, () -> doctor.get().contains(cause));
-      assertThat(doctor.get()).contains("in another cluster", cause);
+      assertThat(doctor.get()).contains("other cluster", cause);
     } finally {
       host.runOrThrow(rule.formatted(delete, remote).split(" ", -1));
     }
-    Await.until(TIMEOUT, () -> !doctor.get().contains("in another cluster"));
-    assertThat(doctor.get()).doesNotContain("in another cluster");
+    Await.until(TIMEOUT, () -> !doctor.get().contains(cause));
+    assertThat(doctor.get()).doesNotContain("in another cluster", cause);
   }
 
   @Test

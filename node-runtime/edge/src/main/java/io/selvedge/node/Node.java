@@ -15,6 +15,7 @@ import io.selvedge.driver.ip.PodPinger;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
+import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
@@ -200,10 +201,12 @@ public final class Node implements LivenessCheck, AutoCloseable {
             statusRegistry,
             gap -> reporting.pastFault(DnsController.COMPONENT, gap));
     kernel.onTableChange(NftTableName.DNS_FALLBACK.shortName(), _ -> dnsFallback.onTableChange());
+    var firewallDrops = new FirewallDropLog(statusRegistry::notifyChange);
     var podDns =
         new PodDnsMonitor(
             host,
             pods.probe(),
+            firewallDrops,
             statusRegistry.problems(),
             () -> kernel.changes() + kernel.foreignRuleChanges());
     kernel.onTableChange(NftTableName.DNS_NAT.shortName(), _ -> podDns.onTableChange());
@@ -227,6 +230,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
             daemons,
             uplinks,
             kernel,
+            firewallDrops,
             dns,
             probes,
             new ProbeRateController(MonotonicClock::nowMillis, PRESSURE::isHigh, activity),

@@ -13,8 +13,8 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.HostNatRulesDriver;
-import io.selvedge.driver.nft.NftBlockedPortRecorder;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
 import io.selvedge.driver.nft.NftTableName;
@@ -83,6 +83,7 @@ record NodeWiring(
     IkeDaemons daemons,
     @Nullable UplinkController uplinks,
     KernelMonitor kernel,
+    FirewallDropLog firewallDrops,
     DnsController dns,
     ProbeCounts probes,
     ProbeRateController probeRate,
@@ -187,8 +188,7 @@ record NodeWiring(
   public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
     var host = new CommandRunner(List.of());
     if (identity.grant().isConnector()) {
-      armAlarm(
-          NftQuotaTrafficAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
+      armAlarm(NftQuotaTrafficAlarm.UNRELAYED, new RelayDropTracer(host, firewallDrops));
     } else if (identity.grant().isEdge()) {
       activity.monitoredIf(armAlarm(NftQuotaTrafficAlarm.TRAFFIC, activity::record)::isInstalled);
     }
@@ -228,12 +228,12 @@ record NodeWiring(
             settings.dataDir().resolve("portmap"),
             settings.hostRoot());
     kernel.onRuleDeleted(hostPorts::onRuleDeleted);
-    var portConnections = new AtomicLong();
-    kernel.onQuotaDepleted(
+    var monitorEvents = new AtomicLong();
+    // The table also changes when a connection depletes the quota for published ports.
+    kernel.onTableChange(
         NftTableName.MONITOR.shortName(),
-        NftBlockedPortRecorder.QUOTA,
-        () -> {
-          portConnections.incrementAndGet();
+        _ -> {
+          monitorEvents.incrementAndGet();
           statusRegistry.notifyChange();
         });
     return new HostChecks(
@@ -242,7 +242,8 @@ record NodeWiring(
             new ProbePodNamespace(host, settings.probeNamespace()).inside(),
             kernel::foreignRuleChanges,
             kernel::changes,
-            portConnections::get,
+            monitorEvents::get,
+            firewallDrops,
             hostPorts,
             identity.grant().isEdge(),
             settings,

@@ -18,6 +18,15 @@ public final class LegacyIptables {
 
   private LegacyIptables() {}
 
+  /** Returns the name for all tables of one IP family, which is also their command. */
+  static String table(boolean v6) {
+    return v6 ? "ip6tables-legacy" : "iptables-legacy";
+  }
+
+  static boolean isTable(String table) {
+    return table.equals(table(false)) || table.equals(table(true));
+  }
+
   /**
    * Returns whether the calling thread's network namespace has an iptables-legacy table. Starts no
    * process.

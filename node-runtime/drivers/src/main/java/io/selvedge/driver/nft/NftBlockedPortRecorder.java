@@ -7,13 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Records the published ports of local pods, such as hostPorts, whose connections a forward chain
@@ -31,10 +28,6 @@ public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
 
   private static final String PENDING = "pending_ports";
   private static final String PASSED = "passed_ports";
-  private static final Pattern FORWARD_CHAIN =
-      Pattern.compile("(?m)^table (\\w+ \\S+) \\{|chain (\\S+) \\{\\s+type filter hook forward .*");
-
-  private static final Map<Integer, String> PROTOCOLS = Map.of(6, "tcp", 17, "udp", 132, "sctp");
 
   /**
    * The destination of connections after DNAT.
@@ -52,9 +45,17 @@ public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
           key.getChar(size + 4));
     }
 
-    /** Returns the name of the protocol, in nft(8) syntax. */
-    public String protocolName() {
-      return PROTOCOLS.getOrDefault(protocol, Integer.toString(protocol));
+    public AllowRule.Packets packets() {
+      return switch (protocol) {
+        case 6 -> AllowRule.Packets.TCP;
+        case 17 -> AllowRule.Packets.UDP;
+        default -> AllowRule.Packets.SCTP;
+      };
+    }
+
+    @Override
+    public String toString() {
+      return "connections to %s port %d of the pod %s".formatted(packets(), port, pod);
     }
   }
 
@@ -98,29 +99,6 @@ public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
         nftables.commit(transaction);
       }
     }
-  }
-
-  /**
-   * Returns the forward chains of other programs for one IP family. Chains whose policy drops
-   * packets come first.
-   */
-  public List<NftPacketTracer.Drop> foreignForwardChains(boolean v6) throws IOException {
-    var chains = new ArrayList<NftPacketTracer.Drop>();
-    var table = "";
-    var line = FORWARD_CHAIN.matcher(new NftCommand(commands).list("chains"));
-    while (line.find()) {
-      if (line.group(1) != null) {
-        table = line.group(1);
-      } else if (table.startsWith("inet ") || table.startsWith(v6 ? "ip6 " : "ip ")) {
-        boolean drops = line.group().contains("policy drop");
-        chains.add(
-            drops ? 0 : chains.size(),
-            new NftPacketTracer.Drop(
-                table, line.group(2), drops ? "its policy or a rule" : "a rule"));
-      }
-    }
-    chains.removeIf(NftPacketTracer.Drop::isManaged);
-    return chains;
   }
 
   private NftTable table() {

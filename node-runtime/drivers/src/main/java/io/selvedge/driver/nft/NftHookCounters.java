@@ -19,15 +19,17 @@ import java.util.Map;
  */
 public final class NftHookCounters implements AutoCloseable {
 
+  private static final NftTableName TABLE = NftTableName.FIREWALL_CHECK;
+
   private final Nftables nftables;
-  private final NftTableName table;
+
   private final List<PacketSelector> selectors;
 
   /**
    * A class of packets to count.
    *
    * @param protocol the name of the transport protocol, in nft(8) syntax
-   * @param port the destination port, or 0 for any packet of the protocol
+   * @param port the destination port, or 0 for the replies to pings
    * @param discard whether to drop the packets after the last hook, so that they are never sent
    */
   public record PacketSelector(Cidr from, Cidr to, String protocol, int port, boolean discard) {
@@ -37,7 +39,18 @@ public final class NftHookCounters implements AutoCloseable {
           .formatted(prefix, from.isV6() ? "ip6" : "ip", from, to, protocol);
     }
 
-    private String unchanged() {
+    /** Returns whether the packets are replies to pings, which must have been masqueraded. */
+    public boolean isPingReply() {
+      return port == 0;
+    }
+
+    @Override
+    public String toString() {
+      return "%s packets from %s to %s".formatted(protocol, from, to)
+          + (port == 0 ? "" : " port " + port);
+    }
+
+    String unchanged() {
       return match("") + (port == 0 ? "" : " th dport " + port);
     }
 
@@ -56,29 +69,21 @@ public final class NftHookCounters implements AutoCloseable {
    */
   public record CheckpointCounts(long entered, long forwarded, long unchanged, long translated) {}
 
-  private NftHookCounters(Nftables nftables, NftTableName table, List<PacketSelector> selectors) {
+  private NftHookCounters(Nftables nftables, List<PacketSelector> selectors) {
     this.nftables = nftables;
-    this.table = table;
+
     this.selectors = List.copyOf(selectors);
   }
 
-  /**
-   * Starts counting. Replaces the table if a killed process has left it on the host.
-   *
-   * @param requireNat the packets to drop after the last hook if NAT has not changed them
-   */
-  public static NftHookCounters open(
-      CommandRunner commands,
-      NftTableName name,
-      List<PacketSelector> selectors,
-      List<PacketSelector> requireNat)
+  /** Starts counting. Replaces the table if a killed process has left it on the host. */
+  public static NftHookCounters open(CommandRunner commands, List<PacketSelector> selectors)
       throws IOException {
-    var table = NftTable.builder(name);
+    var table = NftTable.builder(TABLE);
     var entered = new ArrayList<String>();
     var forwarded = new ArrayList<String>();
     var left = new ArrayList<String>();
     var discarded = new ArrayList<String>();
-    requireNat.forEach(each -> discarded.add(each.unchanged() + " drop"));
+
     for (int i = 0; i < selectors.size(); i++) {
       var each = selectors.get(i);
       entered.add(count(table, each.unchanged(), "entered" + i));
@@ -87,6 +92,10 @@ public final class NftHookCounters implements AutoCloseable {
       left.add(count(table, each.translated(), "translated" + i));
       if (each.discard()) {
         discarded.addAll(List.of(each.unchanged() + " drop", each.translated() + " drop"));
+      } else if (each.isPingReply()) {
+        discarded.add(
+            new PacketSelector(each.to(), each.from(), each.protocol(), 0, true).unchanged()
+                + " drop");
       }
     }
     left.addAll(discarded);
@@ -105,7 +114,7 @@ public final class NftHookCounters implements AutoCloseable {
       nftables.close();
       throw failed;
     }
-    return new NftHookCounters(nftables, name, selectors);
+    return new NftHookCounters(nftables, selectors);
   }
 
   private static String count(NftTable.Builder table, String match, String counter) {
@@ -116,9 +125,9 @@ public final class NftHookCounters implements AutoCloseable {
   /** Returns the counts so far, by selector. */
   public Map<PacketSelector, CheckpointCounts> read() throws IOException {
     var packets = new HashMap<String, Long>();
-    nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
+    nftables.counters(TABLE).forEach((name, counter) -> packets.put(name, counter.packets()));
     if (packets.isEmpty() && !selectors.isEmpty()) {
-      throw new IOException("another program has deleted the nftables table " + table.fullName());
+      throw new IOException("another program has deleted the nftables table " + TABLE.fullName());
     }
     var counts = new LinkedHashMap<PacketSelector, CheckpointCounts>();
     for (int i = 0; i < selectors.size(); i++) {
@@ -136,7 +145,7 @@ public final class NftHookCounters implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (nftables) {
-      nftables.delete(table);
+      nftables.delete(TABLE);
     }
   }
 }

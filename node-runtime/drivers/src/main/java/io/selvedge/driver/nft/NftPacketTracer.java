@@ -3,8 +3,11 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.model.Cidr;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
+import io.selvedge.driver.nft.NftHookCounters.PacketSelector;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,12 +16,14 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,9 +39,10 @@ public final class NftPacketTracer {
   /** Serializes traces, because they all use the same table. */
   private static final Object TABLE_LOCK = new Object();
 
-  private static final String FORWARD_CHAIN = "forward";
+  /** The chains that show that a packet has passed all firewalls. */
   private static final String POSTROUTING_CHAIN = "postrouting";
-  private static final String INPUT_CHAIN = "input";
+
+  private static final String DELIVERY_CHAIN = "delivery";
   private static final Duration TRACE_DURATION = Duration.ofMillis(1_500);
 
   /**
@@ -59,7 +65,8 @@ public final class NftPacketTracer {
           .flatMap(end ->
               Stream.of(
                   "udp %s 500".formatted(end),
-                  "udp %s { 4500, %s } @th,64,32 0".formatted(end, IkeWorkerDaemon.PORTS)))
+                  "udp %s { 4500, %s, %d } @th,64,32 0"
+                      .formatted(end, IkeWorkerDaemon.PORTS, HostNetworkSettings.END_TO_END_PORT)))
           .map(each -> each + TRACE_STATEMENT)
           .toList();
 
@@ -82,7 +89,9 @@ public final class NftPacketTracer {
   private static final Pattern INPUT_DEVICE = Pattern.compile("\\biif \"([^\"]+)\"");
   private static final Pattern OUTPUT_DEVICE = Pattern.compile("\\boif \"([^\"]+)\"");
   private static final Set<String> IKE_PORTS =
-      Stream.concat(Stream.of(500, 4500), IkeWorkerDaemon.ALL.stream().map(IkeWorkerDaemon::port))
+      Stream.concat(
+              Stream.of(500, 4500, HostNetworkSettings.END_TO_END_PORT),
+              IkeWorkerDaemon.ALL.stream().map(IkeWorkerDaemon::port))
           .map(String::valueOf)
           .collect(Collectors.toSet());
 
@@ -100,6 +109,13 @@ public final class NftPacketTracer {
 
   public NftPacketTracer(CommandRunner commands) {
     this.commands = commands;
+  }
+
+  /** The netfilter hooks at which firewalls filter. */
+  public enum Hook {
+    INPUT,
+    FORWARD,
+    OUTPUT
   }
 
   /** The traffic from one IP address to another. */
@@ -120,19 +136,27 @@ public final class NftPacketTracer {
           .formatted(to, from, inputDevice == null ? "" : " iif " + inputDevice);
     }
 
-    private String traceRule() {
-      var family = from.isV6() ? "ip6" : "ip";
-      return "%s saddr %s %s daddr %s".formatted(family, from, family, to) + TRACE_STATEMENT;
+    private String match() {
+      return "%1$s saddr %2$s %1$s daddr %3$s".formatted(from.isV6() ? "ip6" : "ip", from, to);
+    }
+
+    @Override
+    public String toString() {
+      return "packets from %s to %s".formatted(from, to);
     }
   }
 
   /**
    * The nftables chain and rule that dropped a packet.
    *
-   * @param table the family and name of the table, in nft(8) syntax
+   * @param table the family and name of the table, in nft(8) syntax, or a {@link
+   *     LegacyIptables#table}
+   * @param baseChain the base chain through which the packet reached the chain
    * @param cause a description of the rule or chain policy that dropped the packet
    */
-  public record Drop(String table, String chain, String cause) {
+  public record Drop(String table, String baseChain, String chain, String cause) {
+    private static final String POLICY = "its policy";
+
     @Override
     public String toString() {
       return "chain %s of table %s (%s)".formatted(chain, table, cause);
@@ -143,22 +167,8 @@ public final class NftPacketTracer {
       return table.contains(" selvedge");
     }
 
-    /**
-     * Returns an nft command that accepts traffic in both directions between two prefixes, at the
-     * top of the dropping chain. The command uses no sets, because iptables(8) cannot read a chain
-     * that contains a set.
-     */
-    public String allowCommand(Cidr one, Cidr other) {
-      return "nft '%s; %s'".formatted(accept(one, other), accept(other, one));
-    }
-
-    private String accept(Cidr from, Cidr to) {
-      return "insert rule %1$s %2$s %3$s saddr %4$s %3$s daddr %5$s accept"
-          .formatted(table, chain, from.isV6() ? "ip6" : "ip", text(from), text(to));
-    }
-
-    private static String text(Cidr cidr) {
-      return cidr.base().toCanonicalString() + "/" + cidr.length();
+    boolean isPolicy() {
+      return cause.equals(POLICY);
     }
   }
 
@@ -166,7 +176,7 @@ public final class NftPacketTracer {
    * The trace result for one flow, showing how far its packets got on this host.
    *
    * @param seen whether any packet was traced
-   * @param forwarded whether the kernel routed a packet to another device
+   * @param tracedByAlarm whether an {@link NftQuotaTrafficAlarm} started the trace of a packet
    * @param left whether a packet left through that device or was delivered locally
    * @param inputDevice the input device, or null if the packets originated on this host
    * @param device the output device that was selected, or null if there was none
@@ -174,7 +184,7 @@ public final class NftPacketTracer {
    */
   public record FlowResult(
       boolean seen,
-      boolean forwarded,
+      boolean tracedByAlarm,
       boolean left,
       @Nullable String inputDevice,
       @Nullable String device,
@@ -184,7 +194,7 @@ public final class NftPacketTracer {
     private FlowResult merge(FlowResult other) {
       return new FlowResult(
           seen || other.seen,
-          forwarded || other.forwarded,
+          tracedByAlarm || other.tracedByAlarm,
           left || other.left,
           inputDevice == null ? other.inputDevice : inputDevice,
           device == null ? other.device : device,
@@ -217,6 +227,17 @@ public final class NftPacketTracer {
       return dropped;
     }
 
+    /** Returns the drops of some flows by the rules of other programs. */
+    public List<BlockedTraffic> blocked(RequiredTraffic traffic, Collection<Flow> selected) {
+      var blocked = new ArrayList<BlockedTraffic>();
+      for (var flow : selected) {
+        if (of(flow).dropped() instanceof Drop drop && !drop.isManaged()) {
+          blocked.add(new BlockedTraffic(traffic, flow, drop));
+        }
+      }
+      return blocked;
+    }
+
     /** Returns the trace result for a flow, which is empty if none of its packets were seen. */
     public FlowResult of(Flow flow) {
       return flows.getOrDefault(flow, FlowResult.NONE);
@@ -230,12 +251,20 @@ public final class NftPacketTracer {
    */
   public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
     synchronized (TABLE_LOCK) {
-      return traceExclusively(flows, sender);
+      return traceExclusively(flows.stream().map(Flow::match), sender);
     }
   }
 
-  private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
-    var selected = new ArrayList<>(flows.stream().map(Flow::traceRule).toList());
+  /** Like {@link #trace}, for the packets of some selectors. */
+  public Results traceSelected(Collection<PacketSelector> selectors, Runnable sender)
+      throws IOException {
+    synchronized (TABLE_LOCK) {
+      return traceExclusively(selectors.stream().map(PacketSelector::unchanged), sender);
+    }
+  }
+
+  private Results traceExclusively(Stream<String> matches, Runnable sender) throws IOException {
+    var selected = new ArrayList<>(matches.map(each -> each + TRACE_STATEMENT).toList());
     selected.addAll(IKE_RULES);
     selected.add(NDP_RULE);
     var table =
@@ -243,9 +272,11 @@ public final class NftPacketTracer {
             .chain("start_trace", selected)
             .baseChain("prerouting", "filter hook prerouting priority -400", "jump start_trace")
             .baseChain("output", "filter hook output priority -400", "jump start_trace")
-            .baseChain(FORWARD_CHAIN, "filter hook forward priority -400")
+            // A reply to a masqueraded packet has its final destination only here.
+            .baseChain("forward", "filter hook forward priority -400", "jump start_trace")
+            .baseChain("input", "filter hook input priority -400")
             .baseChain(POSTROUTING_CHAIN, "filter hook postrouting priority 400")
-            .baseChain(INPUT_CHAIN, "filter hook input priority 400");
+            .baseChain(DELIVERY_CHAIN, "filter hook input priority 400");
     var withoutIngress = table.build();
     var uplinks = uplinks();
     if (!uplinks.isEmpty()) {
@@ -281,7 +312,10 @@ public final class NftPacketTracer {
    * enabled tracing.
    */
   public Results listen(Duration time) throws IOException {
-    return read(new NftCommand(commands).monitorTrace(time));
+    var lines = new NftCommand(commands).monitorTrace(time);
+    var mayDrop = new HashMap<Boolean, Boolean>();
+    return read(
+        lines, v6 -> mayDrop.computeIfAbsent(v6, _ -> LegacyIptables.mayDrop(commands, v6)));
   }
 
   /** Returns the quoted names of the devices that have a default route. */
@@ -300,6 +334,8 @@ public final class NftPacketTracer {
     private final boolean ike;
     private final boolean discovery;
     private final Set<String> visitedChains = new HashSet<>();
+    private boolean tracedByAlarm;
+    private String baseChain = "";
     private @Nullable String inputDevice;
     private @Nullable String device;
     private @Nullable Drop dropped;
@@ -312,8 +348,10 @@ public final class NftPacketTracer {
               : null;
       discovery = header.contains(" icmpv6 type nd-neighbor-");
       var ports = PORTS.matcher(header);
+      // The IKE messages that a connector relays are ordinary flows.
       ike =
           ports.find()
+              && !(INPUT_DEVICE.matcher(header).find() && OUTPUT_DEVICE.matcher(header).find())
               && (IKE_PORTS.contains(ports.group(1)) || IKE_PORTS.contains(ports.group(2)));
     }
 
@@ -340,19 +378,31 @@ public final class NftPacketTracer {
           : details;
     }
 
+    boolean hasLeft() {
+      return visitedChains.contains(POSTROUTING_CHAIN) || visitedChains.contains(DELIVERY_CHAIN);
+    }
+
+    /**
+     * Blames iptables-legacy for a packet that has entered a hook and vanished there, because a
+     * trace does not show its rules.
+     */
+    void blameLegacyIptables(Predicate<Boolean> mayDrop) {
+      for (var hook : Hook.values()) {
+        boolean vanished = dropped == null && visitedChains.contains(EnumNames.lower(hook));
+        if (vanished && flow != null && mayDrop.test(flow.from().isV6())) {
+          var table = LegacyIptables.table(flow.from().isV6());
+          dropped = new Drop(table, hook.name(), hook.name(), "not traced");
+        }
+      }
+    }
+
     FlowResult result() {
-      return new FlowResult(
-          true,
-          visitedChains.contains(FORWARD_CHAIN),
-          visitedChains.contains(POSTROUTING_CHAIN) || visitedChains.contains(INPUT_CHAIN),
-          inputDevice,
-          device,
-          dropped);
+      return new FlowResult(true, tracedByAlarm, hasLeft(), inputDevice, device, dropped);
     }
   }
 
-  static Results read(List<String> lines) {
-    var packets = new HashMap<String, TracedPacket>();
+  static Results read(List<String> lines, Predicate<Boolean> legacyMayDrop) {
+    var packets = new LinkedHashMap<String, TracedPacket>();
     for (var line : lines) {
       var match = TRACE_LINE.matcher(line);
       if (match.matches()) {
@@ -361,20 +411,33 @@ public final class NftPacketTracer {
         var table = match.group(2) + " " + match.group(3);
         if (match.group(5).equals("packet:")) {
           packet.recordDevices(details);
+          packet.baseChain = match.group(4);
         }
-        if (table.equals(NftTableName.TRACE.fullName())) {
+        boolean monitor = table.equals(NftTableName.MONITOR.fullName());
+        packet.tracedByAlarm |= monitor && details.contains("nftrace");
+        if (monitor || table.equals(NftTableName.TRACE.fullName())) {
           packet.visitedChains.add(match.group(4));
         } else if (packet.dropped == null && !match.group(5).equals("packet:")) {
           boolean policy = match.group(5).equals("policy");
           packet.dropped =
-              dropped(table, match.group(4), policy, packet.effectiveVerdict(table, details));
+              dropped(
+                  table,
+                  packet.baseChain,
+                  match.group(4),
+                  policy,
+                  packet.effectiveVerdict(table, details));
         }
       }
     }
     var flows = new HashMap<Flow, FlowResult>();
     var ike = new HashMap<Flow, FlowResult>();
     var discovery = new HashMap<String, Drop>();
+    // The trace may have ended in the middle of its last packet.
+    var last = packets.lastEntry();
     for (var packet : packets.values()) {
+      if (!packet.hasLeft() && !packet.equals(last.getValue())) {
+        packet.blameLegacyIptables(legacyMayDrop);
+      }
       if (packet.discovery) {
         var device = packet.inputDevice == null ? packet.device : packet.inputDevice;
         if (device != null && packet.dropped != null) {
@@ -388,13 +451,13 @@ public final class NftPacketTracer {
   }
 
   private static @Nullable Drop dropped(
-      String table, String chain, boolean policy, String details) {
+      String table, String baseChain, String chain, boolean policy, String details) {
     var drops = DROP_VERDICT.matcher(details);
     if (!drops.matches()) {
       return null;
     }
     var rule =
-        policy ? "its policy" : "rule '" + RULE_NOISE.matcher(drops.group(1)).replaceAll("") + "'";
-    return new Drop(table, chain, rule);
+        policy ? Drop.POLICY : "rule '" + RULE_NOISE.matcher(drops.group(1)).replaceAll("") + "'";
+    return new Drop(table, baseChain, chain, rule);
   }
 }

@@ -17,9 +17,7 @@ public enum NftTableName {
   MONITOR("selvedge-monitor"),
   TUNNEL_LIMIT("selvedge-tunnel-limit"),
   OVERLOAD("selvedge-overload"),
-  EGRESS_CHECK("selvedge-egress"),
-  GOSSIP_CHECK("selvedge-gossip"),
-  CLUSTER_CHECK("selvedge-clusters"),
+  FIREWALL_CHECK("selvedge-check"),
   TRACE("selvedge-trace");
 
   private final String shortName;

@@ -4,14 +4,13 @@ package io.selvedge.driver.nft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
 import io.selvedge.driver.testing.NetworkNamespace;
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -68,18 +67,18 @@ class NftPacketTracerNetnsIT {
         .startsWith("chain INPUT of table ip filter (rule");
   }
 
-  /** Users paste the suggested commands into a shell, so the commands must work unchanged. */
   @Test
-  void suggestedCommandsWork() throws IOException {
-    node.exec("iptables -A INPUT -p icmp -j DROP");
-    var drop = Objects.requireNonNull(tracePings().dropped());
-    runInShell(drop.allowCommand(Cidr.parse("192.0.2.2/32"), Cidr.parse("192.0.2.1/32")));
-    var trail = tracePings();
-    assertThat(trail.left()).as(drop.toString()).isTrue();
-    assertThat(node.exec("iptables -S INPUT"))
-        .as("iptables can still read the chain")
-        .contains("-s 192.0.2.2/32", "-j DROP");
+  void reportsBaseChainThatLeadsToTheDrop() throws IOException {
+    runInShell("iptables -N sub; iptables -A INPUT -j sub; iptables -A sub -j DROP");
+    assertThat(tracePings().dropped())
+        .extracting(Drop::baseChain, Drop::chain)
+        .containsExactly("INPUT", "sub");
+  }
 
+  /** Users paste the suggested command into a shell, so it must work unchanged. */
+  @Test
+  void suggestedRouteLookupWorks() throws IOException {
+    var trail = tracePings();
     node.exec("sysctl -qw net.ipv4.ip_forward=1");
     var forwarded = new Flow(PINGS.from(), IpAddress.parse("198.51.100.1"));
     assertThat(runInShell(forwarded.routeGet(trail.inputDevice()))).contains("via 192.0.2.2");

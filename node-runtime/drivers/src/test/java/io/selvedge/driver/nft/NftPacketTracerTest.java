@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -33,7 +32,8 @@ class NftPacketTracerTest {
             trace id 11 inet selvedge-trace postrouting packet: oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
             """
                 .lines()
-                .toList());
+                .toList(),
+            _ -> false);
     var outbound = trails.of(OUTBOUND);
     assertThat(outbound.left()).isTrue();
     assertThat(outbound.device()).isEqualTo("ipsec1");
@@ -50,14 +50,21 @@ class NftPacketTracerTest {
   }
 
   @Test
-  void suggestsCommandThatAllowsDroppedPackets() {
-    assertThat(
-            new Drop("ip6 filter", "FORWARD", "its policy")
-                .allowCommand(Cidr.parse("fd00:1::/64"), Cidr.parse("fd00:2::/64")))
-        .isEqualTo(
-            "nft 'insert rule ip6 filter FORWARD ip6 saddr fd00:1::/64 ip6 daddr fd00:2::/64"
-                + " accept; insert rule ip6 filter FORWARD ip6 saddr fd00:2::/64 ip6 daddr"
-                + " fd00:1::/64 accept'");
+  void blamesLegacyIptablesOnlyForCompleteTracesThatEndInAHook() {
+    var lines =
+        """
+        trace id 1 inet selvedge-trace forward packet: iif "cni0" oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
+        trace id 2 inet selvedge-trace prerouting packet: iif "cni0" ip saddr 10.0.0.1 ip daddr 10.0.0.2 ip protocol icmp
+        trace id 3 inet selvedge-trace input packet: iif "cni0" ip saddr 10.0.0.1 ip daddr 10.0.0.3 ip protocol icmp
+        """
+            .lines()
+            .toList();
+    var trails = NftPacketTracer.read(lines, _ -> true);
+
+    assertThat(trails.blocked(RequiredTraffic.PODS, trails.flows().keySet()))
+        .extracting(each -> each.example() + ": " + each.drop())
+        .containsExactly(OUTBOUND + ": chain FORWARD of table iptables-legacy (not traced)");
+    assertThat(NftPacketTracer.read(lines, _ -> false).of(OUTBOUND).dropped()).isNull();
   }
 
   @Test
@@ -71,12 +78,14 @@ class NftPacketTracerTest {
             trace id 8 inet selvedge ike_delay rule meta mark @ike_delayed drop (verdict drop)
             """
                 .lines()
-                .toList());
+                .toList(),
+            _ -> false);
     assertThat(trails.ike().values()).hasSize(2).allMatch(trail -> trail.dropped() != null);
     assertThat(trails.droppedIke())
         .containsOnly(
             Map.entry(
-                flow("203.0.113.7", "192.0.2.1"), new Drop("netdev guard", "in", "its policy")));
+                flow("203.0.113.7", "192.0.2.1"),
+                new Drop("netdev guard", "in", "in", "its policy")));
     assertThat(trails.flows()).isEmpty();
   }
 }

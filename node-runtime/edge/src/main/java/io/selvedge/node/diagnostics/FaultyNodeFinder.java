@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.node.health.RelayDropTracer;
+import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.LocalNodeHealth.Reason;
 import io.selvedge.paths.PathHealth;
@@ -102,7 +102,7 @@ final class FaultyNodeFinder {
   }
 
   private boolean explainsEdgesFault(NodeCheckResult connector) {
-    return connector.fault(RelayDropTracer.FAULT_KEY).isPresent()
+    return connector.fault(FirewallDropLog.FAULT).isPresent()
         || connector.unresponsive().stream().anyMatch(responding::containsKey);
   }
 

@@ -4,7 +4,10 @@ package io.selvedge.node.dns;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.nft.FirewallDropLog;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
@@ -12,7 +15,9 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.plan.service.PodDnsAddresses;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -60,6 +65,7 @@ public final class PodDnsMonitor implements AutoCloseable {
 
   private final DnsNatTable table;
   private final PodDnsProbe probe;
+  private final FirewallDropLog drops;
   private final ActiveProblems problems;
   private final LongSupplier hostChanges;
   private final Duration probeTimeout;
@@ -85,14 +91,16 @@ public final class PodDnsMonitor implements AutoCloseable {
   public PodDnsMonitor(
       CommandRunner host,
       ProbePodNamespace pod,
+      FirewallDropLog drops,
       ActiveProblems problems,
       LongSupplier hostChanges) {
-    this(host, pod, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
+    this(host, pod, drops, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
   }
 
   PodDnsMonitor(
       CommandRunner host,
       ProbePodNamespace pod,
+      FirewallDropLog drops,
       ActiveProblems problems,
       LongSupplier hostChanges,
       Duration probeTimeout,
@@ -103,6 +111,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     this.table = new DnsNatTable(host);
     this.probe = new PodDnsProbe(host, pod);
     this.problems = problems;
+    this.drops = drops;
   }
 
   /** Sets the desired path. The first call starts the monitor. */
@@ -135,7 +144,12 @@ public final class PodDnsMonitor implements AutoCloseable {
   @Nullable String check() {
     var path = desired;
     var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT, true);
-    return failure == null ? null : problems.faults().getOrDefault(PATH_FAULT, failure.summary());
+    if (failure == null) {
+      return null;
+    }
+    boolean blocked = drops.all().stream().anyMatch(each -> each.traffic() == RequiredTraffic.DNS);
+    var cause = problems.faults().get(blocked ? FirewallDropLog.FAULT : PATH_FAULT);
+    return Objects.requireNonNullElse(cause, failure.summary());
   }
 
   private void run() {
@@ -178,10 +192,13 @@ public final class PodDnsMonitor implements AutoCloseable {
     failures = failure == null ? 0 : failures + 1;
     if (failure == null) {
       problems.clear(PATH_FAULT);
+      drops.set(PATH_FAULT, List.of());
       diagnosisDue = Long.MIN_VALUE;
     } else if (failures >= FAILURE_THRESHOLD && now() >= diagnosisDue) {
       diagnosisDue = now() + DIAGNOSIS_INTERVAL_MILLIS;
-      raise(PATH_FAULT, diagnose(path, failure));
+      var blocked = new ArrayList<BlockedTraffic>();
+      raise(PATH_FAULT, diagnose(path, failure, blocked));
+      drops.set(PATH_FAULT, blocked);
     }
     probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
   }
@@ -208,9 +225,10 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
   }
 
-  private Problem diagnose(PodDnsAddresses path, PodDnsProbe.Failure failure) {
+  private @Nullable Problem diagnose(
+      PodDnsAddresses path, PodDnsProbe.Failure failure, List<BlockedTraffic> blocked) {
     try {
-      return probe.diagnose(path, failure);
+      return probe.diagnose(path, failure, blocked);
     } catch (IOException | RuntimeException failed) {
       return Problem.error(
           "%s; failed to find the cause: %s".formatted(failure.summary(), failed.getMessage()));
@@ -218,7 +236,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   }
 
   /** Raises a fault, unless closing the monitor has interrupted the failed operation. */
-  private void raise(String code, Problem fault) {
+  private void raise(String code, @Nullable Problem fault) {
     if (!Thread.currentThread().isInterrupted()) {
       problems.set(code, fault);
     }

@@ -7,12 +7,10 @@ import io.selvedge.dns.resolve.DnsProbeMessage;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.nft.FirewallDropExplainer;
-import io.selvedge.driver.nft.LegacyIptables;
-import io.selvedge.driver.nft.NftCommand;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.NftPacketTracer;
-import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -155,8 +152,12 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     }
   }
 
-  /** Describes a failure with its cause and fix. Blocks for about two seconds. */
-  Problem diagnose(PodDnsAddresses path, Failure failure) throws IOException {
+  /**
+   * Describes a failure. If the host's firewall is the cause, it adds the drops to a list and
+   * returns null. Blocks for about two seconds.
+   */
+  @Nullable Problem diagnose(PodDnsAddresses path, Failure failure, List<BlockedTraffic> blocked)
+      throws IOException {
     var target = failure.target();
     if (failure.foreign()) {
       return Problem.error(
@@ -167,25 +168,11 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     var queries = new Flow(target.from(), target.to());
     var responses = new Flow(path.serverFor(target.to()), target.from());
     var trace = new NftPacketTracer(host).trace(List.of(queries, responses), () -> repeat(target));
-    for (var flow : List.of(queries, responses)) {
-      boolean inbound = flow.equals(queries);
-      var result = trace.of(flow);
-      var drop = result.dropped();
-      var prefix = failure.summary() + (inbound ? ": the queries" : ": the responses");
-      if (drop != null) {
-        return FirewallDropExplainer.dropped(
-            prefix, drop, drop.isManaged() ? "" : "run: " + fix(drop, target, inbound));
-      }
-      if (result.seen() && !result.left() && LegacyIptables.mayDrop(host, target.to().isV6())) {
-        var chain = inbound ? "INPUT" : "OUTPUT";
-        return FirewallDropExplainer.dropped(
-            prefix,
-            "iptables-legacy, most likely in chain " + chain,
-            "run: " + iptables("-legacy", chain, target, inbound));
-      }
+    if (blocked.addAll(trace.blocked(RequiredTraffic.DNS, List.of(queries, responses)))) {
+      return null;
     }
     return Problem.error(
-        "%s, and no nftables rule drops them".formatted(failure.summary()),
+        "%s, and the cause is unknown".formatted(failure.summary()),
         "check that the host has the address %s, that no other program uses the port ('ss -lntup sport = :53'), that no early NAT rule redirects the queries, and that the conntrack table is not full"
             .formatted(responses.from()));
   }
@@ -199,48 +186,5 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     } catch (IOException noProbePod) {
       // The trace is then empty, which the diagnosis handles.
     }
-  }
-
-  /** Returns the command that allows the pods' DNS traffic, for the tool that owns the chain. */
-  private String fix(Drop drop, Target target, boolean inbound) throws IOException {
-    var pods = target.pods();
-    if (inbound && drop.table().endsWith(" firewalld")) {
-      return ("firewall-cmd --permanent --add-rich-rule='rule family=%s source address=%s"
-              + " service name=dns accept' && firewall-cmd --reload")
-          .formatted(pods.isV6() ? "ipv6" : "ipv4", pods);
-    }
-    if (drop.table().matches("ip6? (filter|raw|mangle)")) {
-      var ufwChain = pods.isV6() ? "ufw6-user-input" : "ufw-user-input";
-      if (inbound
-          && !new NftCommand(host)
-              .listIfPresent("chain " + drop.table() + " " + ufwChain)
-              .isEmpty()) {
-        return "ufw prepend allow from %s to any port 53".formatted(pods);
-      }
-      // Tables with these names and lower-case chains are usually written with nft(8).
-      if (!drop.chain().equals(drop.chain().toLowerCase(Locale.ROOT))) {
-        var table = drop.table().substring(drop.table().indexOf(' ') + 1);
-        return iptables(" -t " + table, drop.chain(), target, inbound);
-      }
-    }
-    return "nft 'insert rule %s %s %s %s %s meta l4proto { tcp, udp } th %s 53 accept'"
-        .formatted(
-            drop.table(),
-            drop.chain(),
-            pods.isV6() ? "ip6" : "ip",
-            inbound ? "saddr" : "daddr",
-            pods,
-            inbound ? "dport" : "sport");
-  }
-
-  private static String iptables(String suffix, String chain, Target target, boolean inbound) {
-    return "for p in udp tcp; do %s%s -I %s %s %s -p $p %s 53 -j ACCEPT; done"
-        .formatted(
-            target.pods().isV6() ? "ip6tables" : "iptables",
-            suffix,
-            chain,
-            inbound ? "-s" : "-d",
-            target.pods(),
-            inbound ? "--dport" : "--sport");
   }
 }

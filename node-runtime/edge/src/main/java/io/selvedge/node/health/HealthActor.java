@@ -215,8 +215,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             pathMtus,
             diagnoses,
             deps.statusRegistry().problems(),
+            deps.hostChecks().firewall(),
             MonotonicClock::nowMillis);
-    this.diagnoser = new PathDiagnoser(deps.host(), deps.ikeProbers());
+    this.diagnoser = new PathDiagnoser(deps.host(), deps.ikeProbers(), deps.hostChecks().drops());
     var self = context.getSelf();
     this.tasks =
         new DiagnosisQueue(
@@ -394,6 +395,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
   private Behavior<Command> onFirewallChanged() {
     ticker.wake();
     diagnoses.invalidate();
+    diagnoser.onFirewallChanged();
     pathMtus.invalidate(nowMillis());
     tcpUdpProbe.invalidate(nowMillis());
     return this;
@@ -541,6 +543,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
   private void requestDiagnosis(Plan current) {
     var due = diagnoses.endRound(nowMillis());
+    diagnoser.logDrops(diagnoses.keys());
     if (!due.isEmpty()) {
       tasks.request(
           true,

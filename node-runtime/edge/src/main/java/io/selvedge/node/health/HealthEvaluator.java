@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import static io.selvedge.driver.nft.RequiredTraffic.PODS;
+import static io.selvedge.driver.nft.RequiredTraffic.RELAYED;
+import static io.selvedge.driver.nft.RequiredTraffic.TUNNELS;
+
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
@@ -37,6 +41,7 @@ record HealthEvaluator(
     PathMtuTracker pathMtus,
     PeerFaultDiagnosisCache diagnoses,
     ActiveProblems problems,
+    FirewallCheck firewall,
     LongSupplier millis) {
   /** The node components that must work for any tunnel to be established. */
   private static final List<String> REQUIRED_COMPONENTS =
@@ -187,7 +192,7 @@ record HealthEvaluator(
                 .map(each -> each.withPrefix(each.code() + ": "))
                 .toList());
     var unreachable = unreachable(peer, Kind.TUNNEL, probeTarget);
-    var found = diagnoses.of(unreachable);
+    var found = faultOf(unreachable);
     if (local == null) {
       return found != null
           ? found
@@ -219,12 +224,30 @@ record HealthEvaluator(
     }
 
     var unreachable = unreachable(peer, Kind.DIRECT_PATH, probeTarget);
-    var found = diagnoses.of(unreachable);
+    var found = faultOf(unreachable);
     return found != null || diagnoses.isPending(unreachable) ? found : NO_DIRECT_PATH;
   }
 
   private @Nullable Fault reason(PeerPlan peer, Kind kind, ProbeTarget probeTarget) {
-    return diagnoses.of(unreachable(peer, kind, probeTarget));
+    return faultOf(unreachable(peer, kind, probeTarget));
+  }
+
+  /**
+   * Returns the diagnosed fault of a peer, or null. The node's firewall fault replaces any cause
+   * outside this host if the firewall blocks the packets that fail.
+   */
+  private @Nullable Fault faultOf(UnreachablePeer peer) {
+    var found = diagnoses.of(peer);
+    var blocking =
+        switch (peer.kind()) {
+          case TUNNEL, DIRECT_PATH -> firewall.faultBlocking(TUNNELS);
+          case PING -> firewall.faultBlocking(TUNNELS, PODS, RELAYED);
+          case TCP, UDP -> firewall.faultBlocking(PODS);
+        };
+    if (blocking != null && (found == null || !found.step().isOnThisHost())) {
+      return new Fault(FailureStage.FIREWALL, blocking, blocking.isError());
+    }
+    return peer.kind() != Kind.TUNNEL && Fault.DIAGNOSING.equals(found) ? null : found;
   }
 
   private UnreachablePeer unreachable(PeerPlan peer, Kind kind, ProbeTarget probeTarget) {

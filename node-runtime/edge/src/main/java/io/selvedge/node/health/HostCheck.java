@@ -39,9 +39,4 @@ interface HostCheck {
   default boolean needsConfirmation() {
     return true;
   }
-
-  /** Returns whether a deliberate firewall policy is a likely cause of the check's fault. */
-  default boolean mayBeIntended() {
-    return false;
-  }
 }

@@ -120,13 +120,7 @@ final class HostCheckRunner {
     if (!confirmed) {
       return RETRY_MILLIS;
     }
-    problems.set(
-        component,
-        check.mayBeIntended()
-            ? fault.withMessage(
-                "%s (if this is intended, add %s to disabled-checks)"
-                    .formatted(fault.message(), component))
-            : fault);
+    problems.set(component, fault);
     return Math.min(FAULTY_INTERVAL_MILLIS, check.intervalMillis());
   }
 }

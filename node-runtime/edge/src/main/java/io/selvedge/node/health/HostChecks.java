@@ -6,7 +6,9 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.ConntrackUsage;
+import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.LocalNodeHealth;
@@ -22,12 +24,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, the
- * paths to the edges, other clusters and the API servers, and what new pods and connections need
- * from the host. Each check blocks on its own thread, so a slow check delays no other check. {@link
- * #tick} must be called from one thread, about once per second unless the checks are idle.
+ * Runs the checks for what tunnel probes do not cover: the host's firewall and routes, hostPorts,
+ * the paths to the edges and the API servers, and what new pods and connections need from the host.
+ * Each check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
+ * called from one thread, about once per second unless the checks are idle.
  */
 public final class HostChecks {
+  static final String ROUTES_FAULT = "host-routes";
 
   /** The delay before the first checks, which lets tunnel setup use the CPU first. */
   private static final long STARTUP_MILLIS = 10_000;
@@ -35,6 +38,7 @@ public final class HostChecks {
   private static final long LEGACY_POLL_MILLIS = 10_000;
 
   private final Dependencies deps;
+  private final FirewallCheck firewallCheck;
 
   private final List<HostCheckRunner> runners = new ArrayList<>();
   private final long firstRunAt = MonotonicClock.nowMillis() + STARTUP_MILLIS;
@@ -49,14 +53,16 @@ public final class HostChecks {
    * @param pod runs programs in the probe pod
    * @param foreignRules a counter of the firewall and routing rule changes by other programs
    * @param network a counter of the changes to devices, addresses, routes and sysctls
-   * @param portConnections a counter of the quota notifications of {@link NftBlockedPortRecorder}
+   * @param monitorEvents a counter of the changes and quota notifications of the table that
+   *     observes packets
    */
   public record Dependencies(
       CommandRunner host,
       CommandRunner pod,
       LongSupplier foreignRules,
       LongSupplier network,
-      LongSupplier portConnections,
+      LongSupplier monitorEvents,
+      FirewallDropLog drops,
       HostPortRestorer hostPorts,
       boolean edge,
       NodeSettings settings,
@@ -67,22 +73,25 @@ public final class HostChecks {
     var status = deps.statusRegistry();
     LongSupplier firewall = () -> deps.foreignRules().getAsLong() + legacyChanges.get();
 
-    add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
+    var gossip = new MissingGossipCheck(status);
+    var routes =
+        new HostRoutesCheck(
+            deps.host(),
+            status,
+            deps.settings().disabledChecks(),
+            () -> firewall.getAsLong() + deps.network().getAsLong(),
+            gossip::isMissing);
+    firewallCheck = new FirewallCheck(deps, routes::routed, firewall);
+    add(RequiredTraffic.GOSSIP.checkName(), gossip);
+    add(ROUTES_FAULT, routes);
+    add(FirewallDropLog.FAULT, firewallCheck);
     add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.problems()));
-    add(
-        "published-ports",
-        new PublishedPortCheck(deps.host(), firewall, deps.network(), deps.portConnections()));
-    add(
-        "replication",
-        new GossipFirewallCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
-
-    add("remote-pods", new RemoteClusterCheck(deps.host(), deps.pod(), firewall, deps.network()));
     add("api-server", new ApiServerCheck());
     add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
     add(
         LocalNodeHealth.EDGES_FAULT,
         new CloudToEdgePathCheck(new SocketPinger(deps.host()), status, firewall));
-    add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
+
     var settings = deps.settings();
     var services = settings.services();
     var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
@@ -114,6 +123,14 @@ public final class HostChecks {
               task -> Thread.ofVirtual().name("check-" + component).start(task),
               MonotonicClock::nowMillis));
     }
+  }
+
+  FirewallCheck firewall() {
+    return firewallCheck;
+  }
+
+  FirewallDropLog drops() {
+    return deps.drops();
   }
 
   /** Starts the checks that are due for the applied plan. Does not block. */

@@ -7,13 +7,13 @@ import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.ConntrackUsage;
-import io.selvedge.driver.nft.FirewallDropExplainer;
+import io.selvedge.driver.nft.FirewallDropLog;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.NftPacketTracer;
-import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
 import io.selvedge.driver.nft.NftPacketTracer.Results;
-import io.selvedge.model.Cidr;
+import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Texts;
@@ -22,7 +22,6 @@ import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -32,6 +31,7 @@ import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,11 +42,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +71,9 @@ final class PathDiagnoser {
 
   private final CommandRunner host;
   private final NftPacketTracer trace;
+  private final FirewallDropLog drops;
+  private final AtomicBoolean firewallChanged = new AtomicBoolean();
+  private final Map<String, List<BlockedTraffic>> blockedByPeer = new ConcurrentSkipListMap<>();
   private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
 
   /** Sends test packets, and blocks until they have been sent or have timed out. */
@@ -79,13 +83,12 @@ final class PathDiagnoser {
   }
 
   /**
-   * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, any rule
-   * that drops the pods' neighbour discovery, and the state of the peers' IKE endpoints.
+   * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, and the
+   * state of the peers' IKE endpoints.
    */
   private record Evidence(
       Results trails,
       Set<String> tunnels,
-      @Nullable Drop discovery,
       Set<IpAddress> ikeAddresses,
       Set<IpAddress> unroutable,
       Set<IkeEndpoint> responding) {}
@@ -93,18 +96,12 @@ final class PathDiagnoser {
   /**
    * An unreachable peer, with the details that its fault message needs.
    *
-   * @param localCidr the source of the affected packets
-   * @param remoteCidr the destination of the affected packets
    * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if
    *     the other end initiates
    * @param ports the UDP ports on which that daemon must respond
    */
   private record PeerDetails(
-      UnreachablePeer unreachable,
-      Cidr localCidr,
-      Cidr remoteCidr,
-      List<IpAddress> ikeAddresses,
-      List<Integer> ports) {
+      UnreachablePeer unreachable, List<IpAddress> ikeAddresses, List<Integer> ports) {
     ProbeTarget probeTarget() {
       return unreachable.probeTarget();
     }
@@ -134,13 +131,8 @@ final class PathDiagnoser {
       };
     }
 
-    /**
-     * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule
-     * covers all pods.
-     */
     static PeerDetails of(UnreachablePeer unreachable, Plan plan) {
-      var from = unreachable.probeTarget().from().source();
-      var to = unreachable.probeTarget().target();
+
       var endpoints = endpoints(unreachable.peer(), plan);
       var ikeAddresses = endpoints.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
       var ports =
@@ -148,14 +140,7 @@ final class PathDiagnoser {
               .findFirst()
               .map(Connection::remotePorts)
               .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
-      for (var planned : plan.filter().values()) {
-        if (planned.resource() instanceof AllowedCidrPair(var localCidr, var remoteCidr)
-            && localCidr.contains(from)
-            && remoteCidr.contains(to)) {
-          return new PeerDetails(unreachable, localCidr, remoteCidr, ikeAddresses, ports);
-        }
-      }
-      return new PeerDetails(unreachable, from.asCidr(), to.asCidr(), ikeAddresses, ports);
+      return new PeerDetails(unreachable, ikeAddresses, ports);
     }
 
     /**
@@ -183,7 +168,11 @@ final class PathDiagnoser {
    *
    * @param ikeProbers creates an IKE prober for each diagnosis, given a listener for the replies
    */
-  PathDiagnoser(CommandRunner host, Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers) {
+  PathDiagnoser(
+      CommandRunner host,
+      Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers,
+      FirewallDropLog drops) {
+    this.drops = drops;
     this.host = host;
     this.trace = new NftPacketTracer(host);
     this.ikeProbers = ikeProbers;
@@ -191,7 +180,7 @@ final class PathDiagnoser {
 
   /**
    * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which no
-   * cause was found are omitted.
+   * cause was found are omitted. The drops of the host's firewall go to the log instead.
    */
   Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
     var cases = unreachablePeers.stream().map(each -> PeerDetails.of(each, plan)).toList();
@@ -210,23 +199,68 @@ final class PathDiagnoser {
     Set<IkeEndpoint> responding = ConcurrentHashMap.newKeySet();
     try (var ikeProber = ikeProbers.apply(responding::add)) {
       var trails = trace.trace(flows, () -> send(cases, ikeProber));
-      var discovery =
-          plan.cni().values().stream()
-              .flatMap(pods -> Stream.ofNullable(trails.discovery().get(pods.resource().bridge())))
-              .findFirst()
-              .orElse(null);
       var evidence =
-          new Evidence(
-              trails, tunnels, discovery, ikeAddresses, unroutable(ikeAddresses), responding);
+          new Evidence(trails, tunnels, ikeAddresses, unroutable(ikeAddresses), responding);
+      // Peers send IKE packets so rarely that a trace may see none.
+      boolean mayHaveMissedDrops = !firewallChanged.getAndSet(false) && trails.ike().isEmpty();
       var found = new TreeMap<String, Fault>();
       for (var each : cases) {
-        var fault = fault(each, evidence);
+        var blocked = blockedTraffic(each, trails, plan);
+        if (blocked.isEmpty() && each.kind() == Kind.TUNNEL && mayHaveMissedDrops) {
+          blocked =
+              blockedByPeer.getOrDefault(each.unreachable().key(), List.of()).stream()
+                  .filter(before -> before.traffic() == RequiredTraffic.TUNNELS)
+                  .toList();
+        }
+        blockedByPeer.put(each.unreachable().key(), blocked);
+        boolean stopsPods = blocked.stream().anyMatch(one -> one.traffic() == RequiredTraffic.PODS);
+        var fault = stopsPods ? null : fault(each, evidence);
+        if (!blocked.isEmpty() && (fault == null || !fault.step().isOnThisHost())) {
+          fault = Fault.DIAGNOSING; // Until the firewall check reports the drops.
+        }
         if (fault != null) {
           found.put(each.unreachable().key(), fault);
         }
       }
       return found;
     }
+  }
+
+  /** Makes the next diagnosis discard the drops that it does not see again. */
+  void onFirewallChanged() {
+    firewallChanged.set(true);
+  }
+
+  /** Logs the drops of the peers that are still unreachable, by {@link UnreachablePeer#key}. */
+  void logDrops(Set<String> unreachable) {
+    blockedByPeer.keySet().retainAll(unreachable);
+    drops.set("peers", blockedByPeer.values().stream().flatMap(List::stream).toList());
+  }
+
+  /** Returns the packets to and from a peer that the rules of other programs drop. */
+  private static List<BlockedTraffic> blockedTraffic(PeerDetails peer, Results trails, Plan plan) {
+    var outbound = peer.probeTarget().outbound();
+    var blocked = trails.blocked(RequiredTraffic.PODS, List.of(outbound, outbound.reversed()));
+    for (var pods : plan.cni().values()) {
+      var drop = trails.discovery().get(pods.resource().bridge());
+      if (drop != null && outbound.to().isV6()) {
+        blocked.add(new BlockedTraffic(RequiredTraffic.PODS, "IPv6 neighbour discovery", drop));
+      }
+    }
+    trails
+        .droppedIke()
+        .forEach((flow, drop) -> {
+          var ends = List.of(flow.from(), flow.to());
+          if (ends.contains(peer.unreachable().peer().address())) {
+            blocked.add(new BlockedTraffic(RequiredTraffic.RELAYED, "IKE " + flow, drop));
+          } else if (peer.ikeAddresses().isEmpty()
+              || !Collections.disjoint(ends, peer.ikeAddresses())) {
+            // If the peer initiates the tunnel, any IKE packet may be from the peer.
+            blocked.add(new BlockedTraffic(RequiredTraffic.TUNNELS, "IKE " + flow, drop));
+          }
+        });
+    blocked.removeIf(each -> each.drop().isManaged());
+    return blocked;
   }
 
   private static void send(List<PeerDetails> cases, IkeProber ikeProber) {
@@ -284,14 +318,7 @@ final class PathDiagnoser {
           ? null
           : new Fault(FailureStage.RELAYED, end.problem().withPrefix(RELAYED + ": "));
     }
-    var discovery = evidence.discovery();
-    if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
-      return new Fault(
-          FailureStage.FIREWALL,
-          "IPv6 neighbour discovery of pods is dropped on this host by %s".formatted(discovery),
-          "to allow it, run: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
-              .formatted(discovery.table(), discovery.chain()));
-    }
+
     if (problem.isTraceable()) {
       var outbound = probeTarget.outbound();
       var out = evidence.trails().of(outbound);
@@ -318,22 +345,20 @@ final class PathDiagnoser {
             "run 'ip rule' and 'ip route get %s' to find it".formatted(probeTarget.target()));
       }
       if (problem.unreachable().peer().relayed().endToEnd() != null
-          && HostNetworkSettings.RELAY_DEVICE.equals(out.device())
-          && (out.dropped() == null || out.dropped().isManaged())) {
+          && HostNetworkSettings.RELAY_DEVICE.equals(out.device())) {
         return new Fault(
             FailureStage.REMOTE,
             "the peer does not respond through the relay, so no end-to-end tunnel is established",
             "check that the peer is running, and " + ALLOW_END_TO_END);
       }
       if (!out.left() || out.dropped() != null) {
-        return localFault(out, "to the peer", outbound, problem.localCidr(), problem.remoteCidr());
+        return localFault(out, "to the peer", outbound);
       }
       var back = evidence.trails().of(outbound.reversed());
       // Only dropped inbound packets indicate a local fault. Delivered packets are the peer's
       // own probes or rejections.
       if (back.seen() && (!back.left() || back.dropped() != null)) {
-        return localFault(
-            back, "from the peer", outbound.reversed(), problem.remoteCidr(), problem.localCidr());
+        return localFault(back, "from the peer", outbound.reversed());
       }
     }
     return underlayFault(problem, evidence);
@@ -352,23 +377,7 @@ final class PathDiagnoser {
    */
   private static @Nullable Fault underlayFault(PeerDetails problem, Evidence evidence) {
     if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
-      for (var dropped : evidence.trails().droppedIke().entrySet()) {
-        var endpoints = dropped.getKey();
-        // If the peer initiates the tunnel, its address is unknown, so any dropped IKE
-        // packet may be from the peer.
-        if (problem.ikeAddresses().isEmpty()
-            || problem.ikeAddresses().contains(endpoints.to())
-            || problem.ikeAddresses().contains(endpoints.from())) {
-          return new Fault(
-              FailureStage.FIREWALL,
-              Problem.error(
-                  "IKE packets from %s to %s are dropped on this host by %s"
-                      .formatted(endpoints.from(), endpoints.to(), dropped.getValue()),
-                  "if this is the peer's traffic, add a rule to that chain that accepts %s in both directions"
-                      .formatted(problem.describePorts())),
-              false);
-        }
-      }
+
       // If the peer initiates the tunnel, its address is unknown. Check the routes to the
       // other tunnel endpoints, which use the same uplink.
       Collection<IpAddress> endpoints =
@@ -449,14 +458,13 @@ final class PathDiagnoser {
         .anyMatch(address -> evidence.responding().contains(new IkeEndpoint(address, port)));
   }
 
-  private Fault localFault(
-      FlowResult trail, String direction, Flow flow, Cidr sender, Cidr receiver)
-      throws IOException {
-    var packets = "packets " + direction;
+  private Fault localFault(FlowResult trail, String direction, Flow flow) throws IOException {
+
     if (trail.dropped() != null) {
       return new Fault(
           FailureStage.FIREWALL,
-          FirewallDropExplainer.byRule(packets, trail.dropped(), sender, receiver));
+          Problem.error("Selvedge's own packet filter drops packets " + direction)
+              .withDetails(trail.dropped().toString()));
     }
     var connections =
         host.call(() -> Optional.ofNullable(ConntrackUsage.read()))
@@ -468,13 +476,7 @@ final class PathDiagnoser {
               .formatted(connections.get().limit()),
           "increase net.netfilter.nf_conntrack_max");
     }
-    var legacy =
-        trail.forwarded()
-            ? new FirewallDropExplainer(host).explain(packets, null, sender, receiver, true)
-            : null;
-    if (legacy != null) {
-      return new Fault(FailureStage.FIREWALL, legacy);
-    }
+
     return new Fault(
         FailureStage.ROUTE,
         "this host does not forward packets %s".formatted(direction),

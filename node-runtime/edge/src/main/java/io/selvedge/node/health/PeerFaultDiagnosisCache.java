@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,11 @@ final class PeerFaultDiagnosisCache {
             .toList();
     unreachable.clear();
     return due;
+  }
+
+  /** Returns the keys of the peers that were unreachable in the last round. */
+  Set<String> keys() {
+    return since.keySet();
   }
 
   /** Returns the time at which a peer of the last round is due, or {@code Long.MAX_VALUE}. */

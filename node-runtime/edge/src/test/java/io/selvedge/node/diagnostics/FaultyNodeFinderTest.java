@@ -88,7 +88,7 @@ class FaultyNodeFinderTest {
     results.put(
         "c",
         NodeCheckResults.of(
-                "c", 0, List.of(), List.of(Problem.error("chain FORWARD").withCode("relay")))
+                "c", 0, List.of(), List.of(Problem.error("chain FORWARD").withCode("firewall")))
             .withHealth(PathHealth.DEGRADED, LocalNodeHealth.Reason.FAULT, "relay: chain FORWARD"));
     assertThat(unhealthy()).containsExactly("c");
   }

@@ -11,10 +11,13 @@ import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.nft.FirewallDropLog;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.service.PodDnsAddresses;
@@ -36,6 +39,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -158,38 +162,25 @@ class PodDnsNetnsIT {
       textBlock =
 """
 nft 'table inet fw { chain in { type filter hook input priority 0; meta l4proto udp reject; }; }'   | chain in of table inet fw
-nft 'table ip6 fw { chain out { type filter hook output priority 0; tcp sport 53 drop; }; }'        | responses are dropped on this host by chain out
+nft 'table ip6 fw { chain out { type filter hook output priority 0; tcp sport 53 drop; }; }'        | chain out of table ip6 fw
 iptables -P INPUT DROP                                                                              | chain INPUT of table ip filter (its policy)
-iptables -A INPUT -p tcp -j REJECT                                                                  | queries to TCP port 53
-iptables-legacy -P INPUT DROP                                                                       | iptables-legacy, most likely in chain INPUT
+iptables -A INPUT -p tcp -j REJECT                                                                  | chain INPUT of table ip filter (rule
+iptables-legacy -P INPUT DROP                                                                       | chain INPUT of table iptables-legacy
 """)
-  void namesDroppingChainAndWorkingFix(String firewall, String cause) throws IOException {
+  void leavesDropByFirewallToTheFirewallCheck(String firewall, String cause) throws IOException {
     node.commands().run("", "sh", "-c", firewall);
-    var diagnosis = diagnose();
-    assertThat(diagnosis).contains(cause);
+    var blocked = new ArrayList<BlockedTraffic>();
 
-    // A firewall for both IP families needs one fix for each.
-    for (int i = 0; i < 2 && !diagnosis.isEmpty(); i++) {
-      node.commands().run("", "sh", "-c", diagnosis.replaceFirst(".*; run: ", ""));
-      diagnosis = diagnose();
-    }
-    assertThat(diagnosis).isEmpty();
+    assertThat(diagnose(blocked)).isNull();
+    assertThat(blocked).singleElement().asString().contains("DNS", cause);
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '"',
-      textBlock =
-"""
-iptables -N ufw-user-input; iptables -P INPUT DROP                                                       | ufw prepend allow from 10.244.1.0/24
-nft 'table inet firewalld { chain filter_INPUT { type filter hook input priority 10; reject; }; }'       | firewall-cmd --permanent
-ip address del 169.254.25.10/32 dev lo                                                                   | check that the host has the address 169.254.25.10
-""")
-  void namesFixForOtherCauses(String command, String fix) throws IOException {
-    node.commands().run("", "sh", "-c", command);
-
-    assertThat(diagnose()).contains(fix);
+  @Test
+  void namesFixForOtherCauses() throws IOException {
+    node.exec("ip address del 169.254.25.10/32 dev lo");
+    assertThat(diagnose(new ArrayList<>()))
+        .asString()
+        .contains("check that the host has the address 169.254.25.10");
   }
 
   @Test
@@ -197,15 +188,24 @@ ip address del 169.254.25.10/32 dev lo                                          
     var problems = new ActiveProblems();
     node.exec("iptables -P INPUT DROP");
     var timeout = Duration.ofMillis(300);
+    var drops = new FirewallDropLog(() -> {});
     try (var monitor =
-        new PodDnsMonitor(node.commands(), probePod, problems, () -> 0, timeout, timeout)) {
+        new PodDnsMonitor(node.commands(), probePod, drops, problems, () -> 0, timeout, timeout)) {
       monitor.setListening(true);
       monitor.update(PATH);
       assertThat(monitor.check()).startsWith("pods get no answer");
-      await().atMost(TIMEOUT).until(() -> problems.faults().containsKey(PodDnsMonitor.PATH_FAULT));
+      await().atMost(TIMEOUT).until(() -> !drops.all().isEmpty());
+      assertThat(problems.all()).isEmpty();
 
+      node.exec("ip address del 169.254.25.10/32 dev lo");
       node.exec("nft flush ruleset");
       monitor.onTableChange();
+      await()
+          .atMost(TIMEOUT.multipliedBy(2))
+          .until(() ->
+              problems.faults().containsKey(PodDnsMonitor.PATH_FAULT) && drops.all().isEmpty());
+
+      node.exec("ip address add 169.254.25.10/32 dev lo");
       await().atMost(TIMEOUT).until(() -> problems.faults().isEmpty());
       assertThat(monitor.check()).isNull();
     }
@@ -253,8 +253,8 @@ ip address del 169.254.25.10/32 dev lo                                          
         .until(() -> statuses.take().upstreams().containsKey(ResolvConfReader.parse("192.0.2.53")));
   }
 
-  private String diagnose() throws IOException {
-    var failure = probe.firstFailure(PATH, QUERY_TIMEOUT, true);
-    return failure == null ? "" : probe.diagnose(PATH, failure).toString();
+  private @Nullable Problem diagnose(List<BlockedTraffic> blocked) throws IOException {
+    return probe.diagnose(
+        PATH, Objects.requireNonNull(probe.firstFailure(PATH, QUERY_TIMEOUT, true)), blocked);
   }
 }

@@ -23,7 +23,6 @@ class HostCheckRunnerTest {
   private int runs;
   private @Nullable Problem result;
   private boolean failing;
-  private boolean intended;
 
   private final HostCheckRunner runner =
       new HostCheckRunner(
@@ -32,11 +31,6 @@ class HostCheckRunnerTest {
             @Override
             public Object inputs(Plan current) {
               return input;
-            }
-
-            @Override
-            public boolean mayBeIntended() {
-              return intended;
             }
 
             @Override
@@ -101,14 +95,5 @@ class HostCheckRunnerTest {
     failing = false;
     advance(30);
     assertThat(problems.all()).isEmpty();
-  }
-
-  @Test
-  void explainsHowToAcceptDeliberatePolicy() {
-    intended = true;
-    result = Problem.error("blocked", "run: a; b");
-    advance(4);
-    assertThat(problems.faults().get("part"))
-        .isEqualTo("blocked (if this is intended, add part to disabled-checks); run: a; b");
   }
 }

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import static io.selvedge.driver.nft.AllowRule.Packets.ICMP;
+import static io.selvedge.driver.nft.AllowRule.Packets.REPLIES;
+import static io.selvedge.driver.nft.AllowRule.Packets.TCP;
+import static io.selvedge.driver.nft.AllowRule.Packets.UDP;
+import static io.selvedge.driver.nft.NftPacketTracer.Hook.FORWARD;
+import static io.selvedge.driver.nft.NftPacketTracer.Hook.INPUT;
+import static io.selvedge.driver.nft.NftPacketTracer.Hook.OUTPUT;
+import static io.selvedge.driver.nft.RequiredTraffic.DNS;
+import static io.selvedge.driver.nft.RequiredTraffic.EGRESS;
+import static io.selvedge.driver.nft.RequiredTraffic.GOSSIP;
+import static io.selvedge.driver.nft.RequiredTraffic.PODS;
+import static io.selvedge.driver.nft.RequiredTraffic.PUBLISHED_PORTS;
+import static io.selvedge.driver.nft.RequiredTraffic.RELAYED;
+import static io.selvedge.driver.nft.RequiredTraffic.REMOTE_PODS;
+import static io.selvedge.driver.nft.RequiredTraffic.TUNNELS;
+
+import io.selvedge.driver.nft.AllowRule;
+import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
+import io.selvedge.driver.nft.NftBlockedPortRecorder.PodPort;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.FabricDns;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.plan.FilterResource.ClusterCidr;
+import io.selvedge.plan.FilterResource.FabricCidr;
+import io.selvedge.plan.FilterResource.LocalPodCidr;
+import io.selvedge.plan.FilterResource.RemoteClusterCidr;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.IkeWorkerDaemon;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.DnsFallbackPlan;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The table of the packets that a node needs its host's firewall to accept. Selvedge's own packet
+ * filter still applies to them. It restricts the ports of fabric addresses, and drops forged pod
+ * and fabric addresses.
+ */
+final class FirewallAllowRules {
+  private static final List<Cidr> ANY = List.of();
+
+  /** The addresses that IPv6 neighbour discovery uses besides those of pods. */
+  private static final List<Cidr> ON_LINK =
+      List.of(Cidr.parse("fe80::/10"), Cidr.parse("ff02::/16"));
+
+  private FirewallAllowRules() {}
+
+  /**
+   * Returns the rules for a plan. Egress and published ports get rules only if they are among the
+   * drops, so that a fix for other traffic does not open them.
+   */
+  static List<AllowRule> of(
+      Plan plan, NodeSettings settings, boolean edge, List<BlockedTraffic> blocked) {
+    var own = cidrs(plan, LocalPodCidr.class, LocalPodCidr::cidr);
+    var remote = cidrs(plan, RemoteClusterCidr.class, RemoteClusterCidr::cidr);
+    var fabric = cidrs(plan, FabricCidr.class, FabricCidr::cidr);
+    var pods = cidrs(plan, ClusterCidr.class, ClusterCidr::cidr);
+    pods.removeAll(remote);
+    var neighbours = new TreeSet<>(pods);
+    if (pods.stream().anyMatch(Cidr::isV6)) {
+      neighbours.addAll(ON_LINK);
+    }
+    if (!edge && !plan.clusterPaths().clusters().isEmpty()) {
+      fabric.add(ClusterSetAdmission.CONTROL_RANGE);
+    }
+
+    var udp = new TreeSet<>(List.of(Connection.IKE_PORT, Connection.NAT_PORT, settings.stunPort()));
+    Stream.ofNullable(settings.lan()).forEach(lan -> udp.add(lan.port()));
+    if (IkeWorkerDaemon.areEnabled(plan)) {
+      IkeWorkerDaemon.ALL.forEach(worker -> udp.add(worker.port()));
+    }
+    var remoteUdp = new TreeSet<>(udp);
+    var tcp = new TreeSet<>(Set.of(settings.all().getInt("authority.tokens.port")));
+    for (var peer : plan.peers().values()) {
+      Stream.ofNullable(peer.overUdp()).forEach(each -> remoteUdp.addAll(each.remotePorts()));
+      tcp.add(peer.alternates().tcpPort());
+    }
+    tcp.remove(0);
+
+    var rules = new ArrayList<AllowRule>();
+    var tunnelsIn = new AllowRule(TUNNELS, INPUT, ANY, ANY);
+    var tunnelsOut = new AllowRule(TUNNELS, OUTPUT, ANY, ANY);
+    var dns = new AllowRule(DNS, INPUT, pods, ANY);
+    Collections.addAll(
+        rules,
+        tunnelsIn.only(REPLIES),
+        tunnelsOut.only(REPLIES),
+        tunnelsOut.only(UDP, remoteUdp.toArray()),
+        new AllowRule(GOSSIP, INPUT, fabric, fabric),
+        new AllowRule(GOSSIP, OUTPUT, fabric, fabric),
+        new AllowRule(PODS, FORWARD, pods, pods),
+        new AllowRule(PODS, INPUT, neighbours, ANY).only(ICMP),
+        new AllowRule(PODS, OUTPUT, ANY, neighbours));
+    if (!edge
+        || plan.withRemoteEdgesAsPeers().peers().values().stream()
+            .anyMatch(peer -> peer.kind() != PeerPlan.PeeringReason.CONNECTOR)) {
+      rules.add(tunnelsIn.only(UDP, udp.toArray()));
+    }
+    var podPorts = new TreeSet<>(Set.of(FabricDns.PORT));
+    if (!edge || settings.dns().fallback() == DnsFallbackPlan.Mode.SITE) {
+      podPorts.add(DnsFallbackPlan.PORT);
+    }
+    rules.add(dns.only(UDP, podPorts.toArray()));
+    if (!edge) {
+      podPorts.add(CloudNetwork.API_RELAY_PORT);
+      podPorts.add(settings.all().getInt("metrics.cloud-port"));
+      podPorts.remove(0);
+      rules.add(tunnelsIn.only(TCP, tcp.toArray()));
+      rules.add(new AllowRule(RELAYED, FORWARD, fabric, fabric));
+    }
+    rules.add(dns.only(TCP, podPorts.toArray()));
+    if (!remote.isEmpty() && !settings.disabledChecks().contains(REMOTE_PODS.checkName())) {
+      rules.add(new AllowRule(REMOTE_PODS, FORWARD, pods, remote));
+      rules.add(new AllowRule(REMOTE_PODS, FORWARD, remote, ANY));
+    }
+    for (var each : blocked) {
+      if (each.traffic() == EGRESS) {
+        rules.add(new AllowRule(EGRESS, FORWARD, own, ANY));
+        rules.add(new AllowRule(EGRESS, FORWARD, ANY, own).only(REPLIES));
+      } else if (each.example() instanceof PodPort port) {
+        var published = new AllowRule(PUBLISHED_PORTS, FORWARD, ANY, own);
+        rules.add(published.only(port.packets(), port.port()));
+        rules.add(new AllowRule(PUBLISHED_PORTS, FORWARD, own, ANY).only(REPLIES));
+      }
+    }
+    return rules;
+  }
+
+  private static <T extends HostResource> Set<Cidr> cidrs(
+      Plan plan, Class<T> type, Function<T, Cidr> cidr) {
+    return new TreeSet<>(plan.resources(type).stream().map(cidr).toList());
+  }
+}
