@@ -255,6 +255,7 @@ record NodeWiring(
         alarm.arm(new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
     kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), alarm.quota(), armed::fire);
     kernel.onChange(armed::rearm);
+    kernel.onTableChange(NftTableName.MONITOR.shortName(), _ -> armed.verify());
     return armed;
   }
 

@@ -138,7 +138,7 @@ public final class KernelMonitor implements AutoCloseable {
    * may have been missed.
    */
   public void onTableChange(String table, IntConsumer listener) {
-    tableListeners.put(table, listener);
+    tableListeners.merge(table, listener, IntConsumer::andThen);
   }
 
   /**

@@ -215,6 +215,8 @@ public enum NftQuotaTrafficAlarm {
     private final Runnable listener;
     private final AtomicBoolean rearmScheduled = new AtomicBoolean();
     private final AtomicBoolean firing = new AtomicBoolean();
+    private final AtomicBoolean verifyScheduled = new AtomicBoolean();
+    private @Nullable NftTable written;
     private volatile boolean installed;
     private volatile Backoff retry = Backoff.between(Duration.ofSeconds(1), Duration.ofHours(1));
     private volatile long nextArmAt = System.nanoTime();
@@ -234,7 +236,34 @@ public enum NftQuotaTrafficAlarm {
       }
     }
 
-    /** Returns whether the last attempt to install the alarm's rules has succeeded. */
+    /**
+     * Rearms the alarm if its rules are gone. Call this after every change of the shared table,
+     * which another observer may have replaced. Does not block.
+     */
+    public void verify() {
+      if (verifyScheduled.compareAndSet(false, true)) {
+        Thread.ofVirtual()
+            .name("alarm-" + quota())
+            .start(() -> {
+              LockSupport.parkNanos(timing.rearmDelay().toNanos());
+              verifyScheduled.set(false);
+              if (!isIntact()) {
+                installed = false;
+                rearm();
+              }
+            });
+      }
+    }
+
+    private synchronized boolean isIntact() {
+      try (var nftables = new Nftables(commands)) {
+        return written == null || nftables.isInstalled(written);
+      } catch (IOException unreadable) {
+        return false;
+      }
+    }
+
+    /** Returns whether the alarm's rules were installed, and are not known to be lost. */
     public boolean isInstalled() {
       return installed;
     }
@@ -279,9 +308,10 @@ public enum NftQuotaTrafficAlarm {
       }
     }
 
-    private boolean install(boolean fired) {
+    private synchronized boolean install(boolean fired) {
       try (var nftables = new Nftables(commands)) {
-        nftables.install(table(plan.get(), fired));
+        written = table(plan.get(), fired);
+        nftables.install(written);
         if (!fired) {
           nftables.resetQuota(NftTableName.MONITOR, quota());
         }

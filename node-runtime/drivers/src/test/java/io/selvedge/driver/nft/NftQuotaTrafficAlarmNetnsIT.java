@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on
@@ -156,6 +158,29 @@ class NftQuotaTrafficAlarmNetnsIT {
             connectFromPod();
             return alarms.get() == 2;
           });
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"delete", "flush"})
+  void restoresItsRulesWhenTheSharedTableLosesThem(String command) {
+    try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+      var kind = NftQuotaTrafficAlarm.TRAFFIC;
+      var alarm = kind.arm(node.commands(), () -> null, TIMING, alarms::incrementAndGet);
+      kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+      kernel.onTableChange(NftTableName.MONITOR.shortName(), _ -> alarm.verify());
+      await().until(alarm::isInstalled);
+
+      node.exec("nft %s table inet selvedge-monitor".formatted(command));
+
+      await("the loss is noticed").until(() -> !alarm.isInstalled());
+      await().atMost(Duration.ofSeconds(30)).until(alarm::isInstalled);
+      var ruleset = node.exec("nft -a list ruleset");
+      await("its own change starts no further installation")
+          .during(Duration.ofSeconds(1))
+          .until(() -> alarm.isInstalled() && node.exec("nft -a list ruleset").equals(ruleset));
+      connectFromPod();
+      await().until(() -> alarms.get() == 1);
     }
   }
 
