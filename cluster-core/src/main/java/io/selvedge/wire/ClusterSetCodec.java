@@ -2,6 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.addresses;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.cidr;
+import static io.selvedge.wire.ProtobufFieldConverter.cidrs;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.optionalPort;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+import static io.selvedge.wire.ProtobufFieldConverter.text;
+
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -10,7 +24,6 @@ import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
 import io.selvedge.wire.proto.ClusterCommunityProto;
@@ -34,24 +47,23 @@ final class ClusterSetCodec {
   static ClusterMembershipProto membership(ClusterSetMembership membership) {
     return ClusterMembershipProto.newBuilder()
         .setHost(membership.host())
-        .setHostRoot(ProtobufFieldConverter.string(membership.hostRoot().bytes()))
+        .setHostRoot(byteString(membership.hostRoot()))
         .setActive(membership.active())
         .setGeneration(membership.generation())
-        .addAllRetainedCidrs(ProtobufFieldConverter.cidrs(membership.retainedCidrs()))
-        .addAllAllowedCidrs(ProtobufFieldConverter.cidrs(membership.allowedCidrs()))
-        .addAllNodeCidrs(ProtobufFieldConverter.cidrs(membership.nodeCidrs()))
+        .addAllRetainedCidrs(cidrs(membership.retainedCidrs()))
+        .addAllAllowedCidrs(cidrs(membership.allowedCidrs()))
+        .addAllNodeCidrs(cidrs(membership.nodeCidrs()))
         .build();
   }
 
   static Payload membership(ClusterMembershipProto proto) throws MalformedRecordException {
     return new ClusterSetMembership(
-        ProtobufFieldConverter.name("membership.host", proto.getHost()),
-        new RecordPublicKey(
-            ProtobufFieldConverter.bytes("membership.host_root", proto.getHostRoot(), 32)),
+        name("membership.host", proto.getHost()),
+        recordKey("membership.host_root", proto.getHostRoot()),
         proto.getActive(),
-        ProtobufFieldConverter.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()),
-        ProtobufFieldConverter.cidrs("membership.allowed_cidrs", proto.getAllowedCidrsList()),
-        ProtobufFieldConverter.cidrs("membership.node_cidrs", proto.getNodeCidrsList()),
+        cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()),
+        cidrs("membership.allowed_cidrs", proto.getAllowedCidrsList()),
+        cidrs("membership.node_cidrs", proto.getNodeCidrsList()),
         proto.getGeneration());
   }
 
@@ -59,11 +71,11 @@ final class ClusterSetCodec {
     var proto =
         ClusterAdmissionProto.newBuilder()
             .setName(admission.name())
-            .setRoot(ProtobufFieldConverter.string(admission.root().bytes()))
-            .addAllPodCidrs(ProtobufFieldConverter.cidrs(admission.podCidrs()))
-            .addAllReservedCidrs(ProtobufFieldConverter.cidrs(admission.reservedCidrs()))
-            .addAllRetainedCidrs(ProtobufFieldConverter.cidrs(admission.retainedCidrs()))
-            .setControlCidr(ProtobufFieldConverter.cidr(admission.controlCidr()))
+            .setRoot(byteString(admission.root()))
+            .addAllPodCidrs(cidrs(admission.podCidrs()))
+            .addAllReservedCidrs(cidrs(admission.reservedCidrs()))
+            .addAllRetainedCidrs(cidrs(admission.retainedCidrs()))
+            .setControlCidr(cidr(admission.controlCidr()))
             .addAllExportNamespaces(admission.exportNamespaces())
             .setRemoved(admission.removed())
             .setLeft(admission.left())
@@ -79,31 +91,28 @@ final class ClusterSetCodec {
   }
 
   static Payload admission(ClusterAdmissionProto proto) throws MalformedRecordException {
-    var root =
-        new RecordPublicKey(ProtobufFieldConverter.bytes("admission.root", proto.getRoot(), 32));
-    var pods = ProtobufFieldConverter.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
-    var reserved =
-        ProtobufFieldConverter.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
-    var retained =
-        ProtobufFieldConverter.cidrs("admission.retained_cidrs", proto.getRetainedCidrsList());
-    var control = ProtobufFieldConverter.cidr("admission.control_cidr", proto.getControlCidr());
+    var root = recordKey("admission.root", proto.getRoot());
+    var pods = cidrs("admission.pod_cidrs", proto.getPodCidrsList());
+    var reserved = cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
+    var retained = cidrs("admission.retained_cidrs", proto.getRetainedCidrsList());
+    var control = cidr("admission.control_cidr", proto.getControlCidr());
     var namespaces =
-        ProtobufFieldConverter.set(
+        set(
             "admission.export_namespaces",
             proto.getExportNamespacesList(),
             ProtobufFieldConverter::name);
     var communities = new TreeMap<String, SortedSet<String>>();
     for (var each : proto.getCommunitiesList()) {
       communities.put(
-          ProtobufFieldConverter.name("admission.communities.name", each.getName()),
-          ProtobufFieldConverter.set(
+          name("admission.communities.name", each.getName()),
+          set(
               "admission.communities.members",
               each.getMembersList(),
               ProtobufFieldConverter::name));
     }
     var own = pairs("admission.translated_pod_cidrs", proto.getTranslatedPodCidrsList());
     var aliases = pairs("admission.aliases", proto.getAliasesList());
-    return ProtobufFieldConverter.checked(
+    return checked(
         "admission",
         () ->
             new ClusterSetAdmission(
@@ -125,8 +134,8 @@ final class ClusterSetCodec {
     return exposedByLocal.entrySet().stream()
         .map(pair ->
             PrefixPairProto.newBuilder()
-                .setLocal(ProtobufFieldConverter.cidr(pair.getKey()))
-                .setExposed(ProtobufFieldConverter.cidr(pair.getValue()))
+                .setLocal(cidr(pair.getKey()))
+                .setExposed(cidr(pair.getValue()))
                 .build())
         .toList();
   }
@@ -136,8 +145,7 @@ final class ClusterSetCodec {
     var exposedByLocal = new TreeMap<Cidr, Cidr>();
     for (var pair : protos) {
       exposedByLocal.put(
-          ProtobufFieldConverter.cidr(field + ".local", pair.getLocal()),
-          ProtobufFieldConverter.cidr(field + ".exposed", pair.getExposed()));
+          cidr(field + ".local", pair.getLocal()), cidr(field + ".exposed", pair.getExposed()));
     }
     return exposedByLocal;
   }
@@ -147,64 +155,55 @@ final class ClusterSetCodec {
         ClusterProfileProto.newBuilder()
             .setZone(profile.zone())
             .setRegion(profile.region())
-            .addAllTrust(profile.trust().stream().map(ProtobufFieldConverter::string).toList())
+            .addAllTrust(profile.trust().stream().map(ProtobufFieldConverter::byteString).toList())
             .setLeft(profile.left());
     for (var each : profile.connectors()) {
       proto.addConnectors(
           ClusterConnectorProto.newBuilder()
               .setName(each.name())
-              .setRecordKey(ProtobufFieldConverter.string(each.recordKey().bytes()))
-              .setIkeKey(ProtobufFieldConverter.string(each.ikeKey().spki()))
+              .setRecordKey(byteString(each.recordKey()))
+              .setIkeKey(byteString(each.ikeKey()))
               .setOffset(each.offset())
-              .addAllPublicAddresses(ProtobufFieldConverter.addresses(each.publicAddresses()))
+              .addAllPublicAddresses(addresses(each.publicAddresses()))
               .setPublicPort(each.publicPort()));
     }
     profile
         .members()
         .forEach((name, cidrs) ->
             proto.addMembers(
-                ClusterMemberProto.newBuilder()
-                    .setName(name)
-                    .addAllPodCidrs(ProtobufFieldConverter.cidrs(cidrs))));
+                ClusterMemberProto.newBuilder().setName(name).addAllPodCidrs(cidrs(cidrs))));
     return proto.build();
   }
 
   static Payload profile(ClusterProfileProto proto) throws MalformedRecordException {
-    var zone = ProtobufFieldConverter.text("profile.zone", proto.getZone());
-    var region = ProtobufFieldConverter.text("profile.region", proto.getRegion());
-    var trust =
-        proto.getTrustList().stream().map(each -> ProtobufFieldConverter.bytes(each)).toList();
+    var zone = text("profile.zone", proto.getZone());
+    var region = text("profile.region", proto.getRegion());
+    var trust = proto.getTrustList().stream().map(ProtobufFieldConverter::bytes).toList();
     var connectors =
-        ProtobufFieldConverter.list(
-            "profile.connectors", proto.getConnectorsList(), ClusterSetCodec::connector);
+        list("profile.connectors", proto.getConnectorsList(), ClusterSetCodec::connector);
     var members = new TreeMap<String, SortedSet<Cidr>>();
     for (var each : proto.getMembersList()) {
       members.put(
-          ProtobufFieldConverter.name("profile.members.name", each.getName()),
-          ProtobufFieldConverter.cidrs("profile.members.pod_cidrs", each.getPodCidrsList()));
+          name("profile.members.name", each.getName()),
+          cidrs("profile.members.pod_cidrs", each.getPodCidrsList()));
     }
-    return ProtobufFieldConverter.checked(
+    return checked(
         "profile",
         () -> new MemberClusterProfile(zone, region, trust, connectors, members, proto.getLeft()));
   }
 
   private static MemberClusterProfile.Connector connector(String field, ClusterConnectorProto proto)
       throws MalformedRecordException {
-    var key =
-        new RecordPublicKey(
-            ProtobufFieldConverter.bytes(field + ".record_key", proto.getRecordKey(), 32));
-    var addresses =
-        ProtobufFieldConverter.addresses(
-            field + ".public_addresses", proto.getPublicAddressesList());
-    int port =
-        ProtobufFieldConverter.number(field + ".public_port", proto.getPublicPort(), 0, 0xffff);
-    return ProtobufFieldConverter.checked(
+    var key = recordKey(field + ".record_key", proto.getRecordKey());
+    var addresses = addresses(field + ".public_addresses", proto.getPublicAddressesList());
+    int port = optionalPort(field + ".public_port", proto.getPublicPort());
+    return checked(
         field,
         () ->
             new MemberClusterProfile.Connector(
                 proto.getName(),
                 key,
-                new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey())),
+                new IkeKey(bytes(proto.getIkeKey())),
                 proto.getOffset(),
                 addresses,
                 port));
@@ -247,11 +246,11 @@ final class ClusterSetCodec {
             default -> RemoteClusterRoutes.State.DOWN;
           };
       routes.put(
-          ProtobufFieldConverter.name("routes.cluster", each.getCluster()),
+          name("routes.cluster", each.getCluster()),
           new RemoteClusterRoutes.Route(
               state,
-              ProtobufFieldConverter.text("routes.connector", each.getConnector()),
-              ProtobufFieldConverter.count("routes.since", each.getSince())));
+              text("routes.connector", each.getConnector()),
+              count("routes.since", each.getSince())));
     }
     return new RemoteClusterRoutes(routes);
   }

@@ -2,8 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.parsed;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+import static io.selvedge.wire.ProtobufFieldConverter.scope;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -50,53 +58,42 @@ public final class GossipCodec {
   }
 
   public static GossipMessage decode(Bytes bytes) throws MalformedRecordException {
-    try {
-      var proto = GossipProto.parseFrom(bytes.toArray());
-      return switch (proto.getMessageCase()) {
-        case SUMMARY -> summary(proto.getSummary());
-        case AGREED ->
-            new GossipMessage.SummaryMatched(hash("agreed.digest", proto.getAgreed().getDigest()));
-        case INTERESTS -> interests(proto.getInterests());
-        case BUCKETS -> buckets(proto.getBuckets());
-        case DIGESTS -> digests(proto.getDigests());
-        case LISTING -> listing(proto.getListing());
-        case PUSH ->
-            new GossipMessage.Push(
-                proto.getPush().getRecordsList().stream()
-                    .map(ProtobufFieldConverter::bytes)
-                    .toList());
-        case PULL -> pull(proto.getPull());
-        case DETOUR -> new GossipMessage.RelayFallbackNotice();
-        case MESSAGE_NOT_SET ->
-            throw new MalformedRecordException("gossip", "unknown message type");
-      };
-    } catch (InvalidProtocolBufferException notProtobuf) {
-      throw new MalformedRecordException("gossip", notProtobuf);
-    }
+    var proto = parsed("gossip", GossipProto.parser(), bytes.toArray());
+    return switch (proto.getMessageCase()) {
+      case SUMMARY -> summary(proto.getSummary());
+      case AGREED ->
+          new GossipMessage.SummaryMatched(hash("agreed.digest", proto.getAgreed().getDigest()));
+      case INTERESTS -> interests(proto.getInterests());
+      case BUCKETS -> buckets(proto.getBuckets());
+      case DIGESTS -> digests(proto.getDigests());
+      case LISTING -> listing(proto.getListing());
+      case PUSH ->
+          new GossipMessage.Push(
+              proto.getPush().getRecordsList().stream()
+                  .map(ProtobufFieldConverter::bytes)
+                  .toList());
+      case PULL -> pull(proto.getPull());
+      case DETOUR -> new GossipMessage.RelayFallbackNotice();
+      case MESSAGE_NOT_SET -> throw new MalformedRecordException("gossip", "unknown message type");
+    };
   }
 
   public static Bytes encode(Datagram datagram) {
     return Bytes.of(
         DatagramProto.newBuilder()
-            .setSender(ProtobufFieldConverter.string(datagram.sender().bytes()))
-            .setSignature(ProtobufFieldConverter.string(datagram.signature()))
-            .setBody(ProtobufFieldConverter.string(datagram.body()))
+            .setSender(byteString(datagram.sender()))
+            .setSignature(byteString(datagram.signature()))
+            .setBody(byteString(datagram.body()))
             .build()
             .toByteArray());
   }
 
   public static Datagram decodeDatagram(Bytes bytes) throws MalformedRecordException {
-    try {
-      var proto = DatagramProto.parseFrom(bytes.toArray());
-      return new Datagram(
-          new RecordPublicKey(
-              ProtobufFieldConverter.bytes("datagram.sender", proto.getSender(), 32)),
-          ProtobufFieldConverter.bytes(
-              "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
-          ProtobufFieldConverter.bytes(proto.getBody()));
-    } catch (InvalidProtocolBufferException notProtobuf) {
-      throw new MalformedRecordException("datagram", notProtobuf);
-    }
+    var proto = parsed("datagram", DatagramProto.parser(), bytes.toArray());
+    return new Datagram(
+        recordKey("datagram.sender", proto.getSender()),
+        bytes("datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
+        bytes(proto.getBody()));
   }
 
   private static GossipProto proto(GossipMessage message) {
@@ -104,9 +101,7 @@ public final class GossipCodec {
     return switch (message) {
       case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
       case GossipMessage.SummaryMatched(var digest) ->
-          proto
-              .setAgreed(AgreedProto.newBuilder().setDigest(ProtobufFieldConverter.string(digest)))
-              .build();
+          proto.setAgreed(AgreedProto.newBuilder().setDigest(byteString(digest))).build();
       case GossipMessage.ReplicatedScopeList interests ->
           proto.setInterests(interests(interests)).build();
       case GossipMessage.BucketDigests buckets -> proto.setBuckets(buckets(buckets)).build();
@@ -116,7 +111,8 @@ public final class GossipCodec {
           proto
               .setPush(
                   PushProto.newBuilder()
-                      .addAllRecords(records.stream().map(ProtobufFieldConverter::string).toList()))
+                      .addAllRecords(
+                          records.stream().map(ProtobufFieldConverter::byteString).toList()))
               .build();
       case GossipMessage.RelayFallbackNotice _ ->
           proto.setDetour(DetourProto.getDefaultInstance()).build();
@@ -125,24 +121,23 @@ public final class GossipCodec {
               .setPull(
                   PullProto.newBuilder()
                       .setScope(scope.toString())
-                      .addAllSlots(slots.stream().map(ProtobufFieldConverter::string).toList()))
+                      .addAllSlots(slots.stream().map(ProtobufFieldConverter::byteString).toList()))
               .build();
     };
   }
 
   private static SummaryProto summary(GossipMessage.Summary summary) {
     return SummaryProto.newBuilder()
-        .setInterests(ProtobufFieldConverter.string(summary.interests()))
-        .setKnown(ProtobufFieldConverter.string(summary.known()))
-        .setDigest(ProtobufFieldConverter.string(summary.digest()))
+        .setInterests(byteString(summary.interests()))
+        .setKnown(byteString(summary.known()))
+        .setDigest(byteString(summary.digest()))
         .build();
   }
 
   private static GossipMessage summary(SummaryProto proto) throws MalformedRecordException {
     var known = bound("summary.known", proto.getKnown(), GossipMessage.SHORT_SIZE);
     return new GossipMessage.Summary(
-        ProtobufFieldConverter.bytes(
-            "summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
+        bytes("summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
         known == null ? Bytes.EMPTY : known,
         hash("summary.digest", proto.getDigest()));
   }
@@ -150,17 +145,17 @@ public final class GossipCodec {
   private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {
     return InterestsProto.newBuilder()
         .setAll(interests.all())
-        .setWhole(ProtobufFieldConverter.string(interests.whole()))
+        .setWhole(byteString(interests.whole()))
         .setAfter(bound(interests.after()))
         .setUpTo(bound(interests.upTo()))
-        .setHashes(ProtobufFieldConverter.string(interests.hashes()))
+        .setHashes(byteString(interests.hashes()))
         .build();
   }
 
   private static GossipMessage interests(InterestsProto proto) throws MalformedRecordException {
     return new GossipMessage.ReplicatedScopeList(
         proto.getAll(),
-        ProtobufFieldConverter.bytes("interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
+        bytes("interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
         bound("interests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
         bound("interests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
         packed("interests.hashes", proto.getHashes()));
@@ -172,22 +167,18 @@ public final class GossipCodec {
         .setScope(scope == null ? "" : scope.toString())
         .setBits(buckets.bits())
         .setFirst(buckets.first())
-        .setDigests(ProtobufFieldConverter.string(buckets.digests()))
+        .setDigests(byteString(buckets.digests()))
         .build();
   }
 
   private static GossipMessage buckets(BucketsProto proto) throws MalformedRecordException {
-    int bits =
-        ProtobufFieldConverter.number(
-            "buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
+    int bits = number("buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
     var digests = packed("buckets.digests", proto.getDigests());
     int last = (1 << bits) - digests.size() / GossipMessage.SHORT_SIZE;
     return new GossipMessage.BucketDigests(
-        proto.getScope().isEmpty()
-            ? null
-            : ProtobufFieldConverter.scope("buckets.scope", proto.getScope()),
+        proto.getScope().isEmpty() ? null : scope("buckets.scope", proto.getScope()),
         bits,
-        ProtobufFieldConverter.number("buckets.first", proto.getFirst(), 0, last),
+        number("buckets.first", proto.getFirst(), 0, last),
         digests);
   }
 
@@ -198,7 +189,7 @@ public final class GossipCodec {
       proto.addScopes(
           ScopeDigestProto.newBuilder()
               .setScope(each.scope().toString())
-              .setDigest(ProtobufFieldConverter.string(each.digest())));
+              .setDigest(byteString(each.digest())));
     }
     return proto.build();
   }
@@ -207,15 +198,13 @@ public final class GossipCodec {
     return new GossipMessage.ScopeDigests(
         bound("digests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
         bound("digests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
-        ProtobufFieldConverter.list(
-            "digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
+        list("digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
   }
 
   private static GossipMessage.ScopeDigest scopeDigest(String field, ScopeDigestProto proto)
       throws MalformedRecordException {
     return new GossipMessage.ScopeDigest(
-        ProtobufFieldConverter.scope(field + ".scope", proto.getScope()),
-        hash(field + ".digest", proto.getDigest()));
+        scope(field + ".scope", proto.getScope()), hash(field + ".digest", proto.getDigest()));
   }
 
   private static ListingProto listing(GossipMessage.VersionListing listing) {
@@ -227,21 +216,20 @@ public final class GossipCodec {
     for (var listed : listing.records()) {
       proto.addRecords(
           ListedRecordProto.newBuilder()
-              .setSlot(ProtobufFieldConverter.string(listed.slot()))
+              .setSlot(byteString(listed.slot()))
               .setEpoch(listed.version().epoch())
               .setSequence(listed.version().sequence())
-              .setHash(ProtobufFieldConverter.string(listed.hash())));
+              .setHash(byteString(listed.hash())));
     }
     return proto.build();
   }
 
   private static GossipMessage listing(ListingProto proto) throws MalformedRecordException {
     return new GossipMessage.VersionListing(
-        ProtobufFieldConverter.scope("listing.scope", proto.getScope()),
+        scope("listing.scope", proto.getScope()),
         bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
         bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
-        ProtobufFieldConverter.list(
-            "listing.records", proto.getRecordsList(), GossipCodec::listed));
+        list("listing.records", proto.getRecordsList(), GossipCodec::listed));
   }
 
   private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
@@ -249,19 +237,19 @@ public final class GossipCodec {
     return new GossipMessage.ListedRecord(
         hash(field + ".slot", proto.getSlot()),
         new RecordVersion(
-            ProtobufFieldConverter.count(field + ".epoch", proto.getEpoch()),
-            ProtobufFieldConverter.count(field + ".sequence", proto.getSequence())),
+            count(field + ".epoch", proto.getEpoch()),
+            count(field + ".sequence", proto.getSequence())),
         hash(field + ".hash", proto.getHash()));
   }
 
   private static GossipMessage pull(PullProto proto) throws MalformedRecordException {
     return new GossipMessage.Pull(
-        ProtobufFieldConverter.scope("pull.scope", proto.getScope()),
-        ProtobufFieldConverter.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
+        scope("pull.scope", proto.getScope()),
+        list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
   }
 
   private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
-    return ProtobufFieldConverter.bytes(field, value, GossipMessage.HASH_SIZE);
+    return bytes(field, value, GossipMessage.HASH_SIZE);
   }
 
   private static Bytes packed(String field, ByteString value) throws MalformedRecordException {
@@ -269,15 +257,15 @@ public final class GossipCodec {
       throw new MalformedRecordException(
           field, "has an invalid length of %d bytes".formatted(value.size()));
     }
-    return ProtobufFieldConverter.bytes(value);
+    return bytes(value);
   }
 
   private static ByteString bound(@Nullable Bytes hash) {
-    return hash == null ? ByteString.EMPTY : ProtobufFieldConverter.string(hash);
+    return hash == null ? ByteString.EMPTY : byteString(hash);
   }
 
   private static @Nullable Bytes bound(String field, ByteString value, int size)
       throws MalformedRecordException {
-    return value.isEmpty() ? null : ProtobufFieldConverter.bytes(field, value, size);
+    return value.isEmpty() ? null : bytes(field, value, size);
   }
 }

@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.cidr;
+import static io.selvedge.wire.ProtobufFieldConverter.cidrs;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Action;
@@ -117,8 +121,7 @@ final class NetworkPolicyCodec {
 
   private static List<Rule> rules(PolicyRulesProto proto, Tier tier, @Nullable String unknown)
       throws MalformedRecordException {
-    return ProtobufFieldConverter.list(
-        "policy.rules", proto.getRulesList(), (_, rule) -> rule(rule, tier, unknown));
+    return list("policy.rules", proto.getRulesList(), (_, rule) -> rule(rule, tier, unknown));
   }
 
   private static Rule rule(PolicyRuleProto proto, Tier tier, @Nullable String unknown)
@@ -142,8 +145,7 @@ final class NetworkPolicyCodec {
     if (ports.size() < proto.getPortsCount() && (ports.isEmpty() || action != Action.ACCEPT)) {
       return unsupported(proto.getName(), action, "ports");
     }
-    var peers =
-        ProtobufFieldConverter.list("policy.peers", proto.getPeersList(), (_, peer) -> peer(peer));
+    var peers = list("policy.peers", proto.getPeersList(), (_, peer) -> peer(peer));
     return new Rule(proto.getName(), action, peers, ports);
   }
 
@@ -156,9 +158,7 @@ final class NetworkPolicyCodec {
     switch (peer) {
       case Peer.PodSelectorPeer(var selector) -> proto.setPods(selector(selector));
       case Peer.CidrPeer(var cidr, var except) ->
-          proto
-              .setNetwork(ProtobufFieldConverter.cidr(cidr))
-              .addAllExcept(ProtobufFieldConverter.cidrs(except));
+          proto.setNetwork(cidr(cidr)).addAllExcept(cidrs(except));
       case Peer.UnsupportedPeer(var field) -> proto.setUnsupported(field);
     }
     return proto.build();
@@ -172,8 +172,8 @@ final class NetworkPolicyCodec {
               : new Peer.UnsupportedPeer("operator");
       case NETWORK ->
           new Peer.CidrPeer(
-              ProtobufFieldConverter.cidr("policy.peers.network", proto.getNetwork()),
-              ProtobufFieldConverter.cidrs("policy.peers.except", proto.getExceptList()));
+              cidr("policy.peers.network", proto.getNetwork()),
+              cidrs("policy.peers.except", proto.getExceptList()));
       case UNSUPPORTED -> new Peer.UnsupportedPeer(proto.getUnsupported());
       case KIND_NOT_SET -> new Peer.UnsupportedPeer("peer");
     };

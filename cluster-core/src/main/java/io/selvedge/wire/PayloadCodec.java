@@ -2,6 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.address;
+import static io.selvedge.wire.ProtobufFieldConverter.addresses;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.cidr;
+import static io.selvedge.wire.ProtobufFieldConverter.cidrs;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.optionalPort;
+import static io.selvedge.wire.ProtobufFieldConverter.portNumber;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+import static io.selvedge.wire.ProtobufFieldConverter.subject;
+import static io.selvedge.wire.ProtobufFieldConverter.text;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.ActiveConnectors;
@@ -26,7 +43,6 @@ import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
@@ -101,7 +117,7 @@ final class PayloadCodec {
           case PolicySnapshotIndex index -> PolicyRecordCodec.index(index);
           case PolicySnapshotBucket bucket -> PolicyRecordCodec.bucket(bucket);
           case NodePods pods -> PolicyRecordCodec.nodePods(pods);
-          case PodAddresses addresses -> PolicyRecordCodec.addresses(addresses);
+          case PodAddresses addresses -> PolicyRecordCodec.podAddresses(addresses);
         };
     return Bytes.of(proto.toByteArray());
   }
@@ -130,7 +146,7 @@ final class PayloadCodec {
       case 19 -> PolicyRecordCodec.index(PolicyIndexProto.parseFrom(bytes));
       case 20 -> PolicyRecordCodec.bucket(PolicyBucketProto.parseFrom(bytes));
       case 21 -> PolicyRecordCodec.nodePods(NodePodsProto.parseFrom(bytes));
-      case 22 -> PolicyRecordCodec.addresses(PodAddressesProto.parseFrom(bytes));
+      case 22 -> PolicyRecordCodec.podAddresses(PodAddressesProto.parseFrom(bytes));
       case 23 -> RemoteEdgeCodec.tunnels(RemoteEdgeTunnelsProto.parseFrom(bytes));
       case 24 -> RemoteEdgeCodec.edge(ExportedEdgeProto.parseFrom(bytes));
       default -> null;
@@ -141,9 +157,9 @@ final class PayloadCodec {
     var proto =
         FabricSettingsProto.newBuilder()
             .setCluster(settings.cluster())
-            .addAllClusterCidrs(ProtobufFieldConverter.cidrs(settings.clusterCidrs()))
-            .addAllServiceCidrs(ProtobufFieldConverter.cidrs(settings.serviceCidrs()))
-            .setFabricCidr(ProtobufFieldConverter.cidr(settings.fabricCidr()))
+            .addAllClusterCidrs(cidrs(settings.clusterCidrs()))
+            .addAllServiceCidrs(cidrs(settings.serviceCidrs()))
+            .setFabricCidr(cidr(settings.fabricCidr()))
             .setMtu(settings.mtu())
             .setConnectorUdpPort(settings.ports().udp())
             .setConnectorTcpPort(settings.ports().tcp())
@@ -159,43 +175,38 @@ final class PayloadCodec {
     var cloud = settings.cloud();
     proto
         .setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
-        .addAllCloudPods(ProtobufFieldConverter.cidrs(cloud.pods()));
+        .addAllCloudPods(cidrs(cloud.pods()));
     cloud
         .hosts()
-        .forEach((node, gateway) ->
-            proto.addAllCloudHosts(ProtobufFieldConverter.addresses(List.of(node, gateway))));
+        .forEach((node, gateway) -> proto.addAllCloudHosts(addresses(List.of(node, gateway))));
     cloud
         .apiServers()
         .forEach((address, port) ->
             proto.addApiServers(
-                ApiServerProto.newBuilder()
-                    .setAddress(ProtobufFieldConverter.string(address.bytes()))
-                    .setPort(port)));
+                ApiServerProto.newBuilder().setAddress(byteString(address)).setPort(port)));
     settings
         .connectors()
         .forEach((node, addresses) ->
             proto.addConnectors(
                 ConnectorProto.newBuilder()
                     .setSubject(node.toString())
-                    .addAllPublicAddresses(ProtobufFieldConverter.addresses(addresses))));
+                    .addAllPublicAddresses(addresses(addresses))));
     return proto.build();
   }
 
   private static Payload settings(FabricSettingsProto proto) throws MalformedRecordException {
 
     return new Payload.FabricSettings(
-        ProtobufFieldConverter.name("settings.cluster", proto.getCluster()),
-        ProtobufFieldConverter.cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
-        ProtobufFieldConverter.cidrs("settings.service_cidrs", proto.getServiceCidrsList()),
-        ProtobufFieldConverter.cidr("settings.fabric_cidr", proto.getFabricCidr()),
+        name("settings.cluster", proto.getCluster()),
+        cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
+        cidrs("settings.service_cidrs", proto.getServiceCidrsList()),
+        cidr("settings.fabric_cidr", proto.getFabricCidr()),
         connectors(proto.getConnectorsList()),
-        ProtobufFieldConverter.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
+        number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
         cloud(proto),
         new ConnectorPorts(
-            ProtobufFieldConverter.number(
-                "settings.connector_udp_port", proto.getConnectorUdpPort(), 0, 0xffff),
-            ProtobufFieldConverter.number(
-                "settings.connector_tcp_port", proto.getConnectorTcpPort(), 0, 0xffff),
+            optionalPort("settings.connector_udp_port", proto.getConnectorUdpPort()),
+            optionalPort("settings.connector_tcp_port", proto.getConnectorTcpPort()),
             proto.getConnectorWorkers()),
         dns(proto),
         proto.getRequirePostQuantum());
@@ -204,12 +215,12 @@ final class PayloadCodec {
   private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecordException {
     var forwards = new TreeMap<String, List<String>>();
     proto.getDnsForwardsList().forEach(each -> forwards.put(each.getZone(), each.getServersList()));
-    return ProtobufFieldConverter.checked(
+    return checked(
         "settings.dns_forwards", () -> new FabricDns(forwards, proto.getKubeDnsNotRedirected()));
   }
 
   private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecordException {
-    var pairs = ProtobufFieldConverter.addresses("settings.cloud_hosts", proto.getCloudHostsList());
+    var pairs = addresses("settings.cloud_hosts", proto.getCloudHostsList());
     var hosts = new TreeMap<IpAddress, IpAddress>();
     for (int i = 0; i < pairs.size(); i += 2) {
       if (i + 1 == pairs.size() || pairs.get(i).isV6() != pairs.get(i + 1).isV6()) {
@@ -229,24 +240,20 @@ final class PayloadCodec {
     var apiServers = new TreeMap<IpAddress, Integer>();
     for (var server : proto.getApiServersList()) {
       apiServers.put(
-          ProtobufFieldConverter.address("settings.api_servers.address", server.getAddress()),
-          ProtobufFieldConverter.number("settings.api_servers.port", server.getPort(), 1, 0xffff));
+          address("settings.api_servers.address", server.getAddress()),
+          portNumber("settings.api_servers.port", server.getPort()));
     }
     return new CloudNetwork(
-        cni,
-        ProtobufFieldConverter.cidrs("settings.cloud_pods", proto.getCloudPodsList()),
-        hosts,
-        apiServers);
+        cni, cidrs("settings.cloud_pods", proto.getCloudPodsList()), hosts, apiServers);
   }
 
   private static SortedMap<Subject, List<IpAddress>> connectors(List<ConnectorProto> protos)
       throws MalformedRecordException {
     var connectors = new TreeMap<Subject, List<IpAddress>>();
     for (var proto : protos) {
-      var node = ProtobufFieldConverter.subject("settings.connectors.subject", proto.getSubject());
+      var node = subject("settings.connectors.subject", proto.getSubject());
       var addresses =
-          ProtobufFieldConverter.addresses(
-              "settings.connectors.public_addresses", proto.getPublicAddressesList());
+          addresses("settings.connectors.public_addresses", proto.getPublicAddressesList());
       if (connectors.put(node, addresses) != null) {
         throw new MalformedRecordException("settings.connectors", "lists " + node + " twice");
       }
@@ -261,45 +268,40 @@ final class PayloadCodec {
         .setSite(grant.site())
         .setZone(grant.zone())
         .setRegion(grant.region())
-        .setFabricAddress(ProtobufFieldConverter.string(grant.fabricAddress().bytes()))
-        .addAllPodCidrs(ProtobufFieldConverter.cidrs(grant.podCidrs()))
-        .addAllPublicAddresses(ProtobufFieldConverter.addresses(grant.publicAddresses()))
+        .setFabricAddress(byteString(grant.fabricAddress()))
+        .addAllPodCidrs(cidrs(grant.podCidrs()))
+        .addAllPublicAddresses(addresses(grant.publicAddresses()))
         .addAllCommunities(grant.communities())
         .addAllBackbone(Texts.of(grant.backbone()))
-        .setRecordKey(ProtobufFieldConverter.string(grant.recordKey().bytes()))
-        .setIkeKey(ProtobufFieldConverter.string(grant.ikeKey().spki()))
+        .setRecordKey(byteString(grant.recordKey()))
+        .setIkeKey(byteString(grant.ikeKey()))
         .setPublicPort(grant.publicPort())
         .setCloudDenied(grant.access().denied())
-        .addAllNodeAddresses(
-            ProtobufFieldConverter.addresses(List.copyOf(grant.access().addresses())))
+        .addAllNodeAddresses(addresses(List.copyOf(grant.access().addresses())))
         .build();
   }
 
   private static Payload grant(NodeGrantProto proto) throws MalformedRecordException {
     return new Payload.NodeGrant(
-        ProtobufFieldConverter.name("grant.name", proto.getName()),
+        name("grant.name", proto.getName()),
         roles(proto.getRolesList()),
-        ProtobufFieldConverter.text("grant.site", proto.getSite()),
-        ProtobufFieldConverter.text("grant.zone", proto.getZone()),
-        ProtobufFieldConverter.text("grant.region", proto.getRegion()),
-        ProtobufFieldConverter.address("grant.fabric_address", proto.getFabricAddress()),
-        ProtobufFieldConverter.cidrs("grant.pod_cidrs", proto.getPodCidrsList()),
-        ProtobufFieldConverter.addresses("grant.public_addresses", proto.getPublicAddressesList()),
-        ProtobufFieldConverter.set(
-            "grant.communities", proto.getCommunitiesList(), ProtobufFieldConverter::name),
-        ProtobufFieldConverter.set(
-            "grant.backbone", proto.getBackboneList(), ProtobufFieldConverter::subject),
-        new RecordPublicKey(
-            ProtobufFieldConverter.bytes("grant.record_key", proto.getRecordKey(), 32)),
-        ProtobufFieldConverter.checked(
-            "grant.ike_key", () -> new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey()))),
+        text("grant.site", proto.getSite()),
+        text("grant.zone", proto.getZone()),
+        text("grant.region", proto.getRegion()),
+        address("grant.fabric_address", proto.getFabricAddress()),
+        cidrs("grant.pod_cidrs", proto.getPodCidrsList()),
+        addresses("grant.public_addresses", proto.getPublicAddressesList()),
+        set("grant.communities", proto.getCommunitiesList(), ProtobufFieldConverter::name),
+        set("grant.backbone", proto.getBackboneList(), ProtobufFieldConverter::subject),
+        recordKey("grant.record_key", proto.getRecordKey()),
+        checked("grant.ike_key", () -> new IkeKey(bytes(proto.getIkeKey()))),
         new CloudToEdgeAccess(
             proto.getCloudDenied(),
-            ProtobufFieldConverter.set(
+            set(
                 "grant.node_addresses",
                 proto.getNodeAddressesList(),
                 ProtobufFieldConverter::address)),
-        ProtobufFieldConverter.number("grant.public_port", proto.getPublicPort(), 0, 65_535));
+        optionalPort("grant.public_port", proto.getPublicPort()));
   }
 
   /**
@@ -325,33 +327,28 @@ final class PayloadCodec {
 
   private static Payload community(CommunityProto proto) throws MalformedRecordException {
     return new Payload.Community(
-        ProtobufFieldConverter.name("community.name", proto.getName()),
-        ProtobufFieldConverter.set(
-            "community.members", proto.getMembersList(), ProtobufFieldConverter::subject));
+        name("community.name", proto.getName()),
+        set("community.members", proto.getMembersList(), ProtobufFieldConverter::subject));
   }
 
   private static EndpointProto endpoint(Payload.Endpoint endpoint) {
     return EndpointProto.newBuilder()
-        .addAllAddresses(ProtobufFieldConverter.addresses(endpoint.addresses()))
+        .addAllAddresses(addresses(endpoint.addresses()))
         .setPort(endpoint.port())
         .setCapability(endpoint.capability())
         .build();
   }
 
   private static Payload endpoint(EndpointProto proto) throws MalformedRecordException {
-    var addresses =
-        ProtobufFieldConverter.addresses("endpoint.addresses", proto.getAddressesList());
-    int port = ProtobufFieldConverter.number("endpoint.port", proto.getPort(), 1, 0xffff);
-    int capability =
-        ProtobufFieldConverter.number(
-            "endpoint.capability", proto.getCapability(), 0, Integer.MAX_VALUE);
-    return ProtobufFieldConverter.checked(
-        "endpoint.addresses", () -> new Payload.Endpoint(addresses, port, capability));
+    var addresses = addresses("endpoint.addresses", proto.getAddressesList());
+    int port = portNumber("endpoint.port", proto.getPort());
+    int capability = number("endpoint.capability", proto.getCapability(), 0, Integer.MAX_VALUE);
+    return checked("endpoint.addresses", () -> new Payload.Endpoint(addresses, port, capability));
   }
 
   private static ObservationProto observation(Payload.ObservedNatEndpoint observation) {
     return ObservationProto.newBuilder()
-        .setAddress(ProtobufFieldConverter.string(observation.address().bytes()))
+        .setAddress(byteString(observation.address()))
         .setPort(observation.port())
         .setBehindNat(observation.behindNat())
         .build();
@@ -359,8 +356,8 @@ final class PayloadCodec {
 
   private static Payload observation(ObservationProto proto) throws MalformedRecordException {
     return new Payload.ObservedNatEndpoint(
-        ProtobufFieldConverter.address("observation.address", proto.getAddress()),
-        ProtobufFieldConverter.number("observation.port", proto.getPort(), 1, 0xffff),
+        address("observation.address", proto.getAddress()),
+        portNumber("observation.port", proto.getPort()),
         proto.getBehindNat());
   }
 
@@ -373,15 +370,13 @@ final class PayloadCodec {
   private static Payload activeConnectors(ActiveConnectorsProto proto)
       throws MalformedRecordException {
     var connectors =
-        ProtobufFieldConverter.list(
-            "active.connectors", proto.getConnectorsList(), ProtobufFieldConverter::subject);
-    return ProtobufFieldConverter.checked(
-        "active.connectors", () -> new ActiveConnectors(connectors));
+        list("active.connectors", proto.getConnectorsList(), ProtobufFieldConverter::subject);
+    return checked("active.connectors", () -> new ActiveConnectors(connectors));
   }
 
   static NatMappingProto mapping(NatMapping mapping) {
     return NatMappingProto.newBuilder()
-        .setAddress(ProtobufFieldConverter.string(mapping.address().bytes()))
+        .setAddress(byteString(mapping.address()))
         .setPort(mapping.port())
         .setVaries(mapping.varies())
         .build();
@@ -389,8 +384,8 @@ final class PayloadCodec {
 
   static NatMapping mapping(NatMappingProto proto) throws MalformedRecordException {
     return new NatMapping(
-        ProtobufFieldConverter.address("mapping.address", proto.getAddress()),
-        ProtobufFieldConverter.number("mapping.port", proto.getPort(), 1, 0xffff),
+        address("mapping.address", proto.getAddress()),
+        portNumber("mapping.port", proto.getPort()),
         proto.getVaries());
   }
 }

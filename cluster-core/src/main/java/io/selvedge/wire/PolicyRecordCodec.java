@@ -2,7 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import static io.selvedge.wire.ProtobufFieldConverter.addresses;
+import static io.selvedge.wire.ProtobufFieldConverter.alternating;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.optionalPort;
+import static io.selvedge.wire.ProtobufFieldConverter.parsed;
+import static io.selvedge.wire.ProtobufFieldConverter.stringMap;
+import static io.selvedge.wire.ProtobufFieldConverter.text;
+
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
@@ -43,7 +54,7 @@ public final class PolicyRecordCodec {
     new TreeMap<>(content.namespaces())
         .forEach((name, labels) ->
             proto.addNamespaces(
-                NamespaceProto.newBuilder().setName(name).addAllLabels(pairs(labels))));
+                NamespaceProto.newBuilder().setName(name).addAllLabels(alternating(labels))));
     new TreeMap<>(content.pods()).values().forEach(pod -> proto.addPods(pod(pod)));
     return proto.build().toByteArray();
   }
@@ -51,12 +62,7 @@ public final class PolicyRecordCodec {
   /** Decodes the concatenated data of a bucket's parts. */
   public static PolicySnapshotBucket.Content decode(byte[] content)
       throws MalformedRecordException {
-    PolicyContentProto proto;
-    try {
-      proto = PolicyContentProto.parseFrom(content);
-    } catch (InvalidProtocolBufferException notProtobuf) {
-      throw new MalformedRecordException("bucket.data", notProtobuf);
-    }
+    var proto = parsed("bucket.data", PolicyContentProto.parser(), content);
     var policies = new HashMap<String, NetworkPolicy>();
     for (var each : proto.getPoliciesList()) {
       var policy = NetworkPolicyCodec.policy(each);
@@ -66,7 +72,7 @@ public final class PolicyRecordCodec {
     for (var each : proto.getNamespacesList()) {
       namespaces.put(
           each.getName().intern(),
-          Collections.unmodifiableSortedMap(labels("namespace.labels", each.getLabelsList())));
+          Collections.unmodifiableSortedMap(stringMap("namespace.labels", each.getLabelsList())));
     }
     return new PolicySnapshotBucket.Content(policies, namespaces, pods(proto.getPodsList()));
   }
@@ -104,20 +110,16 @@ public final class PolicyRecordCodec {
                 PolicyIndexEntryProto.newBuilder()
                     .setBucket(bucket)
                     .setParts(entry.parts())
-                    .setDigest(ProtobufFieldConverter.string(entry.digest()))));
+                    .setDigest(byteString(entry.digest()))));
     return proto.build();
   }
 
   static Payload index(PolicyIndexProto proto) throws MalformedRecordException {
     var buckets = new TreeMap<Integer, PolicySnapshotIndex.Entry>();
     for (var each : proto.getBucketsList()) {
-      int bucket =
-          ProtobufFieldConverter.number(
-              "index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
-      int parts = ProtobufFieldConverter.number("index.parts", each.getParts(), 1, 0xffff);
-      var digest =
-          ProtobufFieldConverter.bytes(
-              "index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
+      int bucket = number("index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
+      int parts = number("index.parts", each.getParts(), 1, 0xffff);
+      var digest = bytes("index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
       if (buckets.put(bucket, new PolicySnapshotIndex.Entry(parts, digest)) != null) {
         throw new MalformedRecordException("index.buckets", "lists " + bucket + " twice");
       }
@@ -125,7 +127,7 @@ public final class PolicyRecordCodec {
     return new PolicySnapshotIndex(
         proto.getEnabled(),
         proto.getListsAllPods(),
-        ProtobufFieldConverter.count("index.published_at", proto.getPublishedAt()),
+        count("index.published_at", proto.getPublishedAt()),
         buckets);
   }
 
@@ -133,16 +135,15 @@ public final class PolicyRecordCodec {
     return PolicyBucketProto.newBuilder()
         .setBucket(bucket.bucket())
         .setPart(bucket.part())
-        .setData(ProtobufFieldConverter.string(bucket.data()))
+        .setData(byteString(bucket.data()))
         .build();
   }
 
   static Payload bucket(PolicyBucketProto proto) throws MalformedRecordException {
     return new PolicySnapshotBucket(
-        ProtobufFieldConverter.number(
-            "bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
-        ProtobufFieldConverter.number("bucket.part", proto.getPart(), 0, 0xffff),
-        ProtobufFieldConverter.bytes(proto.getData()));
+        number("bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
+        number("bucket.part", proto.getPart(), 0, 0xffff),
+        bytes(proto.getData()));
   }
 
   static NodePodsProto nodePods(NodePods pods) {
@@ -156,11 +157,11 @@ public final class PolicyRecordCodec {
   static Payload nodePods(NodePodsProto proto) throws MalformedRecordException {
     return new NodePods(
         pods(proto.getPodsList()),
-        ProtobufFieldConverter.number("pods.part", proto.getPart(), 0, NodePods.MAX_PARTS - 1),
-        ProtobufFieldConverter.number("pods.parts", proto.getParts(), 0, NodePods.MAX_PARTS));
+        number("pods.part", proto.getPart(), 0, NodePods.MAX_PARTS - 1),
+        number("pods.parts", proto.getParts(), 0, NodePods.MAX_PARTS));
   }
 
-  static PodAddressesProto addresses(PodAddresses addresses) {
+  static PodAddressesProto podAddresses(PodAddresses addresses) {
     return PodAddressesProto.newBuilder()
         .addAllEntries(addresses.entries().stream().map(PolicyRecordCodec::entry).toList())
         .setPart(addresses.part())
@@ -169,19 +170,17 @@ public final class PolicyRecordCodec {
         .build();
   }
 
-  static Payload addresses(PodAddressesProto proto) throws MalformedRecordException {
+  static Payload podAddresses(PodAddressesProto proto) throws MalformedRecordException {
     var entries = new ArrayList<PodAddresses.Entry>();
     for (var each : proto.getEntriesList()) {
       entries.add(
           new PodAddresses.Entry(
-              ProtobufFieldConverter.name("addresses.pod", each.getPod()),
-              ProtobufFieldConverter.text("addresses.uid", each.getUid()),
-              ProtobufFieldConverter.addresses("addresses.addresses", each.getAddressesList())));
+              name("addresses.pod", each.getPod()),
+              text("addresses.uid", each.getUid()),
+              addresses("addresses.addresses", each.getAddressesList())));
     }
-    int parts =
-        ProtobufFieldConverter.number(
-            "addresses.parts", proto.getParts(), 1, PodAddresses.MAX_PARTS);
-    int part = ProtobufFieldConverter.number("addresses.part", proto.getPart(), 0, parts - 1);
+    int parts = number("addresses.parts", proto.getParts(), 1, PodAddresses.MAX_PARTS);
+    int part = number("addresses.part", proto.getPart(), 0, parts - 1);
     return new PodAddresses(entries, part, parts, proto.getWithdrawn());
   }
 
@@ -189,7 +188,7 @@ public final class PolicyRecordCodec {
     return PodAddressProto.newBuilder()
         .setPod(entry.pod())
         .setUid(entry.uid())
-        .addAllAddresses(ProtobufFieldConverter.addresses(entry.addresses()))
+        .addAllAddresses(addresses(entry.addresses()))
         .build();
   }
 
@@ -199,8 +198,8 @@ public final class PolicyRecordCodec {
             .setNamespace(pod.namespace())
             .setName(pod.name())
             .setUid(pod.uid())
-            .addAllLabels(pairs(pod.labels()))
-            .addAllAddresses(ProtobufFieldConverter.addresses(pod.addresses()));
+            .addAllLabels(alternating(pod.labels()))
+            .addAllAddresses(addresses(pod.addresses()));
     for (var port : pod.ports()) {
       proto.addPorts(
           NamedPortProto.newBuilder()
@@ -218,7 +217,7 @@ public final class PolicyRecordCodec {
       var ports = new ArrayList<PodIdentity.NamedPort>();
       for (var port : proto.getPortsList()) {
         var protocol = NetworkPolicyCodec.protocol(port.getProtocol());
-        int number = ProtobufFieldConverter.number("pod.ports.port", port.getPort(), 0, 0xffff);
+        int number = optionalPort("pod.ports.port", port.getPort());
         if (protocol != null) {
           ports.add(new PodIdentity.NamedPort(port.getName().intern(), protocol, number));
         }
@@ -228,29 +227,11 @@ public final class PolicyRecordCodec {
               proto.getNamespace().intern(),
               proto.getName(),
               proto.getUid(),
-              labels("pod.labels", proto.getLabelsList()),
+              stringMap("pod.labels", proto.getLabelsList()),
               ports,
-              ProtobufFieldConverter.addresses("pod.addresses", proto.getAddressesList()));
+              addresses("pod.addresses", proto.getAddressesList()));
       pods.put(pod.id(), pod);
     }
     return pods;
-  }
-
-  private static List<String> pairs(SortedMap<String, String> labels) {
-    var pairs = new ArrayList<String>();
-    labels.forEach((key, value) -> Collections.addAll(pairs, key, value));
-    return pairs;
-  }
-
-  private static SortedMap<String, String> labels(String field, List<String> pairs)
-      throws MalformedRecordException {
-    if (pairs.size() % 2 != 0) {
-      throw new MalformedRecordException(field, "has a label without a value");
-    }
-    var labels = new TreeMap<String, String>();
-    for (int i = 0; i < pairs.size(); i += 2) {
-      labels.put(pairs.get(i).intern(), pairs.get(i + 1).intern());
-    }
-    return labels;
   }
 }

@@ -3,17 +3,24 @@
 package io.selvedge.wire;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.CidrProto;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
@@ -59,8 +66,46 @@ final class ProtobufFieldConverter {
     return bytes(value);
   }
 
-  static ByteString string(Bytes value) {
+  static ByteString byteString(Bytes value) {
     return ByteString.copyFrom(value.toArray());
+  }
+
+  static ByteString byteString(RecordPublicKey key) {
+    return byteString(key.bytes());
+  }
+
+  static ByteString byteString(IkeKey key) {
+    return byteString(key.spki());
+  }
+
+  static ByteString byteString(IpAddress address) {
+    return byteString(address.bytes());
+  }
+
+  static <T> T parsed(String field, Parser<T> parser, byte[] bytes)
+      throws MalformedRecordException {
+    try {
+      return parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException notProtobuf) {
+      throw new MalformedRecordException(field, notProtobuf);
+    }
+  }
+
+  static RecordPublicKey recordKey(String field, ByteString value) throws MalformedRecordException {
+    return new RecordPublicKey(bytes(field, value, 32));
+  }
+
+  static int portNumber(String field, int value) throws MalformedRecordException {
+    return number(field, value, 1, 0xffff);
+  }
+
+  /** Returns a port number, or 0 for none. */
+  static int optionalPort(String field, int value) throws MalformedRecordException {
+    return number(field, value, 0, 0xffff);
+  }
+
+  static int positive(String field, int value) throws MalformedRecordException {
+    return number(field, value, 1, Integer.MAX_VALUE);
   }
 
   static int number(String field, int value, int min, int max) throws MalformedRecordException {
@@ -144,7 +189,7 @@ final class ProtobufFieldConverter {
 
   static CidrProto cidr(Cidr cidr) {
     return CidrProto.newBuilder()
-        .setAddress(string(cidr.base().bytes()))
+        .setAddress(byteString(cidr.base()))
         .setLength(cidr.length())
         .build();
   }
@@ -160,11 +205,31 @@ final class ProtobufFieldConverter {
   }
 
   static List<ByteString> addresses(List<IpAddress> addresses) {
-    return addresses.stream().map(address -> string(address.bytes())).toList();
+    return addresses.stream().map(ProtobufFieldConverter::byteString).toList();
   }
 
   static List<IpAddress> addresses(String field, List<ByteString> protos)
       throws MalformedRecordException {
     return list(field, protos, ProtobufFieldConverter::address);
+  }
+
+  /** Returns each key followed by its value, which is smaller on the wire than a protobuf map. */
+  static List<String> alternating(SortedMap<String, String> map) {
+    var texts = new ArrayList<String>();
+    map.forEach((key, value) -> Collections.addAll(texts, key, value));
+    return texts;
+  }
+
+  /** Reverses {@link #alternating}. The strings are interned, because many objects share them. */
+  static SortedMap<String, String> stringMap(String field, List<String> alternating)
+      throws MalformedRecordException {
+    if (alternating.size() % 2 != 0) {
+      throw new MalformedRecordException(field, "has no value for its last key");
+    }
+    var map = new TreeMap<String, String>();
+    for (int i = 0; i < alternating.size(); i += 2) {
+      map.put(alternating.get(i).intern(), alternating.get(i + 1).intern());
+    }
+    return map;
   }
 }

@@ -2,11 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.positive;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+import static io.selvedge.wire.ProtobufFieldConverter.scope;
+import static io.selvedge.wire.ProtobufFieldConverter.subject;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.wire.proto.HeaderProto;
@@ -41,15 +48,12 @@ public final class RecordCodec {
         HeaderProto.newBuilder()
             .setType(header.type().number())
             .setSubject(header.subject().toString())
-            .setWriter(ProtobufFieldConverter.string(header.writer().bytes()))
+            .setWriter(byteString(header.writer()))
             .setScope(header.scope().toString())
             .setEpoch(header.version().epoch())
             .setSequence(header.version().sequence())
             .setPublication(header.publication());
-    var body =
-        RecordBodyProto.newBuilder()
-            .setHeader(head)
-            .setPayload(ProtobufFieldConverter.string(payload));
+    var body = RecordBodyProto.newBuilder().setHeader(head).setPayload(byteString(payload));
     return Bytes.of(body.build().toByteArray());
   }
 
@@ -57,8 +61,8 @@ public final class RecordCodec {
   public static Bytes record(Bytes body, Bytes signature) {
     return Bytes.of(
         SignedRecordProto.newBuilder()
-            .setBody(ProtobufFieldConverter.string(body))
-            .setSignature(ProtobufFieldConverter.string(signature))
+            .setBody(byteString(body))
+            .setSignature(byteString(signature))
             .build()
             .toByteArray());
   }
@@ -76,14 +80,10 @@ public final class RecordCodec {
     }
     try {
       var signed = SignedRecordProto.parseFrom(record.toArray());
-      var signature =
-          ProtobufFieldConverter.bytes("signature", signed.getSignature(), SIGNATURE_SIZE);
+      var signature = bytes("signature", signed.getSignature(), SIGNATURE_SIZE);
       var body = RecordBodyProto.parseFrom(signed.getBody());
       return new ParsedFields(
-          header(body.getHeader()),
-          ProtobufFieldConverter.bytes(body.getPayload()),
-          ProtobufFieldConverter.bytes(signed.getBody()),
-          signature);
+          header(body.getHeader()), bytes(body.getPayload()), bytes(signed.getBody()), signature);
     } catch (InvalidProtocolBufferException notProtobuf) {
       throw new MalformedRecordException("record", notProtobuf);
     }
@@ -118,16 +118,16 @@ public final class RecordCodec {
   }
 
   private static RecordHeader header(HeaderProto header) throws MalformedRecordException {
-    int type = ProtobufFieldConverter.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
-    var writer = ProtobufFieldConverter.bytes("header.writer", header.getWriter(), 32);
+    int type = positive("header.type", header.getType());
+    var writer = recordKey("header.writer", header.getWriter());
     return new RecordHeader(
         new RecordType(type),
-        ProtobufFieldConverter.subject("header.subject", header.getSubject()),
-        new RecordPublicKey(writer),
-        ProtobufFieldConverter.scope("header.scope", header.getScope()),
+        subject("header.subject", header.getSubject()),
+        writer,
+        scope("header.scope", header.getScope()),
         new RecordVersion(
-            ProtobufFieldConverter.count("header.epoch", header.getEpoch()),
-            ProtobufFieldConverter.count("header.sequence", header.getSequence())),
-        ProtobufFieldConverter.count("header.publication", header.getPublication()));
+            count("header.epoch", header.getEpoch()),
+            count("header.sequence", header.getSequence())),
+        count("header.publication", header.getPublication()));
   }
 }

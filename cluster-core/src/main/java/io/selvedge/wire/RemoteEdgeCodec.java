@@ -2,6 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.addresses;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.optionalPort;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
@@ -18,10 +26,10 @@ final class RemoteEdgeCodec {
     var proto =
         ExportedEdgeProto.newBuilder()
             .setName(edge.name())
-            .addAllPublicAddresses(ProtobufFieldConverter.addresses(edge.publicAddresses()))
+            .addAllPublicAddresses(addresses(edge.publicAddresses()))
             .setPublicPort(edge.publicPort());
     if (edge.ikeKey() != null) {
-      proto.setIkeKey(ProtobufFieldConverter.string(edge.ikeKey().spki()));
+      proto.setIkeKey(byteString(edge.ikeKey()));
     }
     if (edge.mapping() != null) {
       proto.setMapping(PayloadCodec.mapping(edge.mapping()));
@@ -30,13 +38,12 @@ final class RemoteEdgeCodec {
   }
 
   static Payload edge(ExportedEdgeProto proto) throws MalformedRecordException {
-    var name = ProtobufFieldConverter.name("edge.name", proto.getName());
-    var addresses =
-        ProtobufFieldConverter.addresses("edge.public_addresses", proto.getPublicAddressesList());
-    int port = ProtobufFieldConverter.number("edge.public_port", proto.getPublicPort(), 0, 0xffff);
+    var name = name("edge.name", proto.getName());
+    var addresses = addresses("edge.public_addresses", proto.getPublicAddressesList());
+    int port = optionalPort("edge.public_port", proto.getPublicPort());
     var mapping = proto.hasMapping() ? PayloadCodec.mapping(proto.getMapping()) : null;
-    var key = ProtobufFieldConverter.bytes(proto.getIkeKey());
-    return ProtobufFieldConverter.checked(
+    var key = bytes(proto.getIkeKey());
+    return checked(
         "edge",
         () ->
             new ExportedEdge(
@@ -49,7 +56,6 @@ final class RemoteEdgeCodec {
 
   static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {
     return new RemoteEdgeTunnels(
-        ProtobufFieldConverter.set(
-            "tunnels.direct", proto.getDirectList(), ProtobufFieldConverter::subject));
+        set("tunnels.direct", proto.getDirectList(), ProtobufFieldConverter::subject));
   }
 }

@@ -2,7 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.parsed;
+import static io.selvedge.wire.ProtobufFieldConverter.positive;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+import static io.selvedge.wire.ProtobufFieldConverter.subject;
+
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
@@ -49,15 +55,11 @@ public final class ReportCodec {
    * forwarded unchanged.
    */
   public static TimestampedReport decode(Bytes bytes) throws MalformedRecordException {
-    try {
-      var proto = TimestampedReportProto.parseFrom(bytes.toArray());
-      return new TimestampedReport(
-          ProtobufFieldConverter.checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
-          hlc("reported.hlc", proto.getHlc()),
-          report(proto, bytes));
-    } catch (InvalidProtocolBufferException notProtobuf) {
-      throw new MalformedRecordException("reported", notProtobuf);
-    }
+    var proto = parsed("reported", TimestampedReportProto.parser(), bytes.toArray());
+    return new TimestampedReport(
+        checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
+        hlc("reported.hlc", proto.getHlc()),
+        report(proto, bytes));
   }
 
   private static TimestampedReportProto proto(TimestampedReport reported) {
@@ -141,8 +143,8 @@ public final class ReportCodec {
 
   private static Report planChanged(PlanChangedProto proto) throws MalformedRecordException {
     return new Report.PlanChanged(
-        ProtobufFieldConverter.number("added", proto.getAdded(), 0, Integer.MAX_VALUE),
-        ProtobufFieldConverter.number("removed", proto.getRemoved(), 0, Integer.MAX_VALUE),
+        number("added", proto.getAdded(), 0, Integer.MAX_VALUE),
+        number("removed", proto.getRemoved(), 0, Integer.MAX_VALUE),
         cause(proto.getCause()));
   }
 
@@ -152,13 +154,11 @@ public final class ReportCodec {
    */
   private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecordException {
     boolean known =
-        ProtobufFieldConverter.number("stage", proto.getStage(), 1, Integer.MAX_VALUE)
-                <= STAGES.size()
-            && ProtobufFieldConverter.number("path_kind", proto.getPathKind(), 1, Integer.MAX_VALUE)
-                <= PATHS.size();
+        positive("stage", proto.getStage()) <= STAGES.size()
+            && positive("path_kind", proto.getPathKind()) <= PATHS.size();
     return known
         ? new Report.Tunnel(
-            ProtobufFieldConverter.subject("peer", proto.getPeer()),
+            subject("peer", proto.getPeer()),
             STAGES.get(proto.getStage() - 1),
             PATHS.get(proto.getPathKind() - 1),
             cause(proto.getCause()))
@@ -167,52 +167,44 @@ public final class ReportCodec {
 
   private static Report health(HealthProto proto, Bytes raw) throws MalformedRecordException {
 
-    int level = ProtobufFieldConverter.number("level", proto.getLevel(), 1, Integer.MAX_VALUE);
+    int level = positive("level", proto.getLevel());
     return level > LEVELS.size()
         ? new Report.Unknown(raw)
         : new Report.Health(
-            proto.getPeer().isEmpty()
-                ? null
-                : ProtobufFieldConverter.subject("peer", proto.getPeer()),
+            proto.getPeer().isEmpty() ? null : subject("peer", proto.getPeer()),
             new HealthChange(LEVELS.get(level - 1), proto.getAgeMillis(), proto.getCause()));
   }
 
   private static Report inventory(InventoryProto proto) throws MalformedRecordException {
-    var after =
-        proto.getAfter().isEmpty()
-            ? null
-            : ProtobufFieldConverter.subject("after", proto.getAfter());
-    var peers =
-        ProtobufFieldConverter.set("peers", proto.getPeersList(), ProtobufFieldConverter::subject);
-    return ProtobufFieldConverter.checked(
-        "inventory", () -> new Report.PlannedPeerRange(after, peers, proto.getOpen()));
+    var after = proto.getAfter().isEmpty() ? null : subject("after", proto.getAfter());
+    var peers = set("peers", proto.getPeersList(), ProtobufFieldConverter::subject);
+    return checked("inventory", () -> new Report.PlannedPeerRange(after, peers, proto.getOpen()));
   }
 
   private static Report recordRejected(RecordRejectedProto proto) throws MalformedRecordException {
     var cause = cause(proto.getCause());
-    return ProtobufFieldConverter.checked(
+    return checked(
         "record_rejected",
         () -> new Report.RecordRejected(proto.getFrom(), proto.getTimes(), cause));
   }
 
   private static Report driftRepaired(DriftRepairedProto proto) throws MalformedRecordException {
     var cause = cause(proto.getCause());
-    return ProtobufFieldConverter.checked(
+    return checked(
         "drift_repaired",
         () -> new Report.DriftRepaired(proto.getDriver(), proto.getOperations(), cause));
   }
 
   private static Report fault(FaultProto proto) throws MalformedRecordException {
     var cause = cause(proto.getCause());
-    return ProtobufFieldConverter.checked(
+    return checked(
         "fault", () -> new Report.Fault(proto.getComponent(), proto.getResolved(), cause));
   }
 
   private static Report gap(GapProto proto) throws MalformedRecordException {
-    int reason =
-        ProtobufFieldConverter.number("gap.reason", proto.getReason(), 1, GAP_REASONS.size());
+    int reason = number("gap.reason", proto.getReason(), 1, GAP_REASONS.size());
     var since = hlc("gap.since", proto.getSince());
-    return ProtobufFieldConverter.checked(
+    return checked(
         "gap",
         () ->
             new Report.LostReportsPlaceholder(
@@ -228,7 +220,7 @@ public final class ReportCodec {
   }
 
   private static ReportCause cause(CauseProto proto) throws MalformedRecordException {
-    return ProtobufFieldConverter.checked(
+    return checked(
         "cause",
         () -> new ReportCause(proto.getRule(), proto.getRecordsList(), proto.getPreexisting()));
   }
@@ -238,7 +230,6 @@ public final class ReportCodec {
   }
 
   static HybridTimestamp hlc(String field, HlcProto proto) throws MalformedRecordException {
-    return ProtobufFieldConverter.checked(
-        field, () -> new HybridTimestamp(proto.getMillis(), proto.getCount()));
+    return checked(field, () -> new HybridTimestamp(proto.getMillis(), proto.getCount()));
   }
 }

@@ -2,10 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.parsed;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.AckProto;
 import io.selvedge.wire.proto.BatchProto;
@@ -30,19 +36,14 @@ public final class ReportMessageCodec {
   }
 
   public static ReportMessage decode(Bytes bytes) throws MalformedRecordException {
-    try {
-      var proto = ReportMessageProto.parseFrom(bytes.toArray());
-      return switch (proto.getMessageCase()) {
-        case HELLO -> hello(proto.getHello());
-        case BATCH -> batch(proto.getBatch());
-        case WELCOME -> welcome(proto.getWelcome());
-        case ACK -> ack(proto.getAck());
-        case MESSAGE_NOT_SET ->
-            throw new MalformedRecordException("report", "unknown message type");
-      };
-    } catch (InvalidProtocolBufferException notProtobuf) {
-      throw new MalformedRecordException("report", notProtobuf);
-    }
+    var proto = parsed("report", ReportMessageProto.parser(), bytes.toArray());
+    return switch (proto.getMessageCase()) {
+      case HELLO -> hello(proto.getHello());
+      case BATCH -> batch(proto.getBatch());
+      case WELCOME -> welcome(proto.getWelcome());
+      case ACK -> ack(proto.getAck());
+      case MESSAGE_NOT_SET -> throw new MalformedRecordException("report", "unknown message type");
+    };
   }
 
   private static ReportMessageProto proto(ReportMessage message) {
@@ -52,14 +53,13 @@ public final class ReportMessageCodec {
           proto.setHello(HelloProto.newBuilder().setNonce(nonce).setPreviousEpoch(previousEpoch));
       case ReportMessage.Batch(long epoch, long base, long first, var reports) -> {
         var batch = BatchProto.newBuilder().setEpoch(epoch).setBase(base).setFirst(first);
-        reports.forEach(
-            report -> batch.addReports(ProtobufFieldConverter.string(ReportCodec.encode(report))));
+        reports.forEach(report -> batch.addReports(byteString(ReportCodec.encode(report))));
         proto.setBatch(batch);
       }
       case ReportMessage.EpochOpened welcome ->
           proto.setWelcome(
               WelcomeProto.newBuilder()
-                  .setNode(ProtobufFieldConverter.string(welcome.node().bytes()))
+                  .setNode(byteString(welcome.node()))
                   .setNonce(welcome.nonce())
                   .setEpoch(welcome.epoch())
                   .setPreviousUpTo(welcome.previousUpTo())
@@ -68,7 +68,7 @@ public final class ReportMessageCodec {
       case ReportMessage.Ack(var node, long epoch, long upTo, var now) ->
           proto.setAck(
               AckProto.newBuilder()
-                  .setNode(ProtobufFieldConverter.string(node.bytes()))
+                  .setNode(byteString(node))
                   .setEpoch(epoch)
                   .setUpTo(upTo)
                   .setNow(ReportCodec.hlc(now)));
@@ -78,15 +78,12 @@ public final class ReportMessageCodec {
 
   private static ReportMessage hello(HelloProto proto) throws MalformedRecordException {
     return new ReportMessage.OpenEpoch(
-        proto.getNonce(),
-        ProtobufFieldConverter.count("hello.previous_epoch", proto.getPreviousEpoch()));
+        proto.getNonce(), count("hello.previous_epoch", proto.getPreviousEpoch()));
   }
 
   private static ReportMessage batch(BatchProto proto) throws MalformedRecordException {
-    var reports =
-        ProtobufFieldConverter.list(
-            "batch.reports", proto.getReportsList(), ReportMessageCodec::reported);
-    return ProtobufFieldConverter.checked(
+    var reports = list("batch.reports", proto.getReportsList(), ReportMessageCodec::reported);
+    return checked(
         "batch",
         () ->
             new ReportMessage.Batch(proto.getEpoch(), proto.getBase(), proto.getFirst(), reports));
@@ -94,24 +91,24 @@ public final class ReportMessageCodec {
 
   private static TimestampedReport reported(String field, ByteString bytes)
       throws MalformedRecordException {
-    return ReportCodec.decode(ProtobufFieldConverter.bytes(bytes));
+    return ReportCodec.decode(bytes(bytes));
   }
 
   private static ReportMessage welcome(WelcomeProto proto) throws MalformedRecordException {
     return new ReportMessage.EpochOpened(
-        new RecordPublicKey(ProtobufFieldConverter.bytes("welcome.node", proto.getNode(), 32)),
+        recordKey("welcome.node", proto.getNode()),
         proto.getNonce(),
-        ProtobufFieldConverter.count("welcome.epoch", proto.getEpoch()),
-        ProtobufFieldConverter.count("welcome.previous_up_to", proto.getPreviousUpTo()),
+        count("welcome.epoch", proto.getEpoch()),
+        count("welcome.previous_up_to", proto.getPreviousUpTo()),
         proto.getFirst(),
         ReportCodec.hlc("welcome.now", proto.getNow()));
   }
 
   private static ReportMessage ack(AckProto proto) throws MalformedRecordException {
     return new ReportMessage.Ack(
-        new RecordPublicKey(ProtobufFieldConverter.bytes("ack.node", proto.getNode(), 32)),
-        ProtobufFieldConverter.count("ack.epoch", proto.getEpoch()),
-        ProtobufFieldConverter.count("ack.up_to", proto.getUpTo()),
+        recordKey("ack.node", proto.getNode()),
+        count("ack.epoch", proto.getEpoch()),
+        count("ack.up_to", proto.getUpTo()),
         ReportCodec.hlc("ack.now", proto.getNow()));
   }
 }

@@ -2,6 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.address;
+import static io.selvedge.wire.ProtobufFieldConverter.addresses;
+import static io.selvedge.wire.ProtobufFieldConverter.alternating;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.cidrs;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.optionalPort;
+import static io.selvedge.wire.ProtobufFieldConverter.portNumber;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+import static io.selvedge.wire.ProtobufFieldConverter.stringMap;
+import static io.selvedge.wire.ProtobufFieldConverter.subject;
+import static io.selvedge.wire.ProtobufFieldConverter.text;
+
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalServicePods;
@@ -29,14 +45,12 @@ import io.selvedge.wire.proto.ServiceSpecProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Encodes and decodes the record payloads for services, local pods and peer latencies. */
 final class ServiceCodec {
-  private static final int PORT_MAX = 0xffff;
 
   /** The pod conditions, indexed by their numbers on the wire. */
   private static final List<EndpointCondition> CONDITIONS =
@@ -62,7 +76,7 @@ final class ServiceCodec {
         ServiceSpecProto.newBuilder()
             .setNamespace(service.namespace())
             .setName(service.name())
-            .addAllClusterIps(ProtobufFieldConverter.addresses(service.clusterIps()))
+            .addAllClusterIps(addresses(service.clusterIps()))
             .setAffinitySeconds(service.affinitySeconds())
             .setDistribution(service.distribution().toString())
             .setInternalLocal(options.internalLocal())
@@ -71,18 +85,17 @@ final class ServiceCodec {
             .setExternalName(options.externalName())
             .setGlobal(options.global())
             .setOtherProxy(options.otherProxy())
-            .addAllExternalIps(
-                ProtobufFieldConverter.addresses(List.copyOf(exposure.externalIps())))
-            .addAllLoadBalancerIps(
-                ProtobufFieldConverter.addresses(List.copyOf(exposure.loadBalancerIps())))
-            .addAllProxyIps(ProtobufFieldConverter.addresses(List.copyOf(exposure.proxyIps())))
-            .addAllSourceRanges(ProtobufFieldConverter.cidrs(exposure.sourceRanges()))
+            .addAllExternalIps(addresses(List.copyOf(exposure.externalIps())))
+            .addAllLoadBalancerIps(addresses(List.copyOf(exposure.loadBalancerIps())))
+            .addAllProxyIps(addresses(List.copyOf(exposure.proxyIps())))
+            .addAllSourceRanges(cidrs(exposure.sourceRanges()))
             .setHealthCheckNodePort(exposure.healthCheckNodePort())
+            .addAllSelector(alternating(options.selector()))
             .addAllSkipped(exposure.skipped())
             .addAllNotes(exposure.notes());
     service.ports().forEach(port -> proto.addPorts(port(port)));
     service.pods().forEach(pod -> proto.addPods(pod(pod)));
-    options.selector().forEach((label, value) -> proto.addSelector(label).addSelector(value));
+
     options.topologyLevels().forEach(step -> proto.addTopologyLevels(step.toString()));
     if (options.export() != null) {
       proto.setExport(export(options.export()));
@@ -92,26 +105,24 @@ final class ServiceCodec {
 
   static ServiceSpec service(ServiceSpecProto proto) throws MalformedRecordException {
     return new ServiceSpec(
-        ProtobufFieldConverter.name("service.namespace", proto.getNamespace()),
-        ProtobufFieldConverter.name("service.name", proto.getName()),
-        ProtobufFieldConverter.addresses("service.cluster_ips", proto.getClusterIpsList()),
-        ProtobufFieldConverter.set("service.ports", proto.getPortsList(), (_, one) -> port(one)),
-        ProtobufFieldConverter.number(
-            "service.affinity_seconds", proto.getAffinitySeconds(), 0, Integer.MAX_VALUE),
+        name("service.namespace", proto.getNamespace()),
+        name("service.name", proto.getName()),
+        addresses("service.cluster_ips", proto.getClusterIpsList()),
+        set("service.ports", proto.getPortsList(), (_, one) -> port(one)),
+        number("service.affinity_seconds", proto.getAffinitySeconds(), 0, Integer.MAX_VALUE),
         // A distribution from a newer version falls back to EVEN.
         proto.getDistribution().equals("nearest")
             ? TrafficDistribution.NEAREST
             : TrafficDistribution.EVEN,
-        ProtobufFieldConverter.set("service.pods", proto.getPodsList(), (_, one) -> pod(one)),
+        set("service.pods", proto.getPodsList(), (_, one) -> pod(one)),
         options(proto));
   }
 
   private static Options options(ServiceSpecProto proto) throws MalformedRecordException {
     var selector =
-        pairs(
+        stringMap(
             "service.selector",
-            ProtobufFieldConverter.list(
-                "service.selector", proto.getSelectorList(), ProtobufFieldConverter::text));
+            list("service.selector", proto.getSelectorList(), ProtobufFieldConverter::text));
     var topologyLevels = new ArrayList<TopologyLevel>();
     for (var step : proto.getTopologyLevelsList()) {
       Stream.of(TopologyLevel.values())
@@ -124,38 +135,23 @@ final class ServiceCodec {
         proto.getInternalLocal(),
         proto.getExternalLocal(),
         proto.getPublishNotReady(),
-        ProtobufFieldConverter.text("service.external_name", proto.getExternalName()),
+        text("service.external_name", proto.getExternalName()),
         proto.getGlobal(),
         proto.getOtherProxy(),
         exposure(proto),
         proto.hasExport() ? export(proto.getExport()) : null);
   }
 
-  private static SortedMap<String, String> pairs(String field, List<String> texts)
-      throws MalformedRecordException {
-    if (texts.size() % 2 != 0) {
-      throw new MalformedRecordException(field, "has no value for its last key");
-    }
-    var pairs = new TreeMap<String, String>();
-    for (int i = 0; i < texts.size(); i += 2) {
-      pairs.put(texts.get(i), texts.get(i + 1));
-    }
-    return pairs;
-  }
-
   private static ClusterSetExportProto export(ServiceExportSettings export) {
-    var proto =
-        ClusterSetExportProto.newBuilder()
-            .setCreatedAt(export.createdAt())
-            .setInternalLocal(export.internalLocal())
-            .setTrafficDistribution(export.trafficDistribution());
-    export.labels().forEach((key, value) -> proto.addLabels(key).addLabels(value));
-    export.annotations().forEach((key, value) -> proto.addAnnotations(key).addAnnotations(value));
-    export
-        .appProtocols()
-        .forEach((port, value) -> proto.addAppProtocols(port).addAppProtocols(value));
-    export.families().forEach(family -> proto.addFamilies(family.apiName()));
-    return proto.build();
+    return ClusterSetExportProto.newBuilder()
+        .setCreatedAt(export.createdAt())
+        .setInternalLocal(export.internalLocal())
+        .setTrafficDistribution(export.trafficDistribution())
+        .addAllLabels(alternating(export.labels()))
+        .addAllAnnotations(alternating(export.annotations()))
+        .addAllAppProtocols(alternating(export.appProtocols()))
+        .addAllFamilies(export.families().stream().map(IpFamily::apiName).toList())
+        .build();
   }
 
   /** Decodes an export, ignoring the families and traffic distributions of a newer version. */
@@ -164,11 +160,11 @@ final class ServiceCodec {
     var distribution = proto.getTrafficDistribution();
     return new ServiceExportSettings(
         Math.min(
-            ProtobufFieldConverter.count("service.export.created_at", proto.getCreatedAt()),
+            count("service.export.created_at", proto.getCreatedAt()),
             ServiceExportSettings.MAX_CREATED_AT),
-        pairs("service.export.labels", proto.getLabelsList()),
-        pairs("service.export.annotations", proto.getAnnotationsList()),
-        pairs("service.export.app_protocols", proto.getAppProtocolsList()),
+        stringMap("service.export.labels", proto.getLabelsList()),
+        stringMap("service.export.annotations", proto.getAnnotationsList()),
+        stringMap("service.export.app_protocols", proto.getAppProtocolsList()),
         proto.getFamiliesList().stream()
             .flatMap(name -> Stream.ofNullable(IpFamily.named(name)))
             .toList(),
@@ -178,21 +174,16 @@ final class ServiceCodec {
 
   private static ServiceExposure exposure(ServiceSpecProto proto) throws MalformedRecordException {
     return new ServiceExposure(
-        ProtobufFieldConverter.set(
-            "service.external_ips", proto.getExternalIpsList(), ProtobufFieldConverter::address),
-        ProtobufFieldConverter.set(
+        set("service.external_ips", proto.getExternalIpsList(), ProtobufFieldConverter::address),
+        set(
             "service.load_balancer_ips",
             proto.getLoadBalancerIpsList(),
             ProtobufFieldConverter::address),
-        ProtobufFieldConverter.set(
-            "service.proxy_ips", proto.getProxyIpsList(), ProtobufFieldConverter::address),
-        ProtobufFieldConverter.cidrs("service.source_ranges", proto.getSourceRangesList()),
-        ProtobufFieldConverter.number(
-            "service.health_check_node_port", proto.getHealthCheckNodePort(), 0, PORT_MAX),
-        ProtobufFieldConverter.set(
-            "service.skipped", proto.getSkippedList(), ProtobufFieldConverter::text),
-        ProtobufFieldConverter.list(
-            "service.notes", proto.getNotesList(), ProtobufFieldConverter::text));
+        set("service.proxy_ips", proto.getProxyIpsList(), ProtobufFieldConverter::address),
+        cidrs("service.source_ranges", proto.getSourceRangesList()),
+        optionalPort("service.health_check_node_port", proto.getHealthCheckNodePort()),
+        set("service.skipped", proto.getSkippedList(), ProtobufFieldConverter::text),
+        list("service.notes", proto.getNotesList(), ProtobufFieldConverter::text));
   }
 
   private static ServicePortProto port(Port port) {
@@ -207,12 +198,11 @@ final class ServiceCodec {
 
   private static Port port(ServicePortProto proto) throws MalformedRecordException {
     return new Port(
-        ProtobufFieldConverter.text("service.ports.name", proto.getName()),
-        ProtobufFieldConverter.name("service.ports.protocol", proto.getProtocol()),
-        ProtobufFieldConverter.number("service.ports.port", proto.getPort(), 1, PORT_MAX),
-        ProtobufFieldConverter.number(
-            "service.ports.target_port", proto.getTargetPort(), 1, PORT_MAX),
-        ProtobufFieldConverter.number("service.ports.node_port", proto.getNodePort(), 0, PORT_MAX));
+        text("service.ports.name", proto.getName()),
+        name("service.ports.protocol", proto.getProtocol()),
+        portNumber("service.ports.port", proto.getPort()),
+        portNumber("service.ports.target_port", proto.getTargetPort()),
+        optionalPort("service.ports.node_port", proto.getNodePort()));
   }
 
   private static ServicePodProto pod(Pod pod) {
@@ -221,9 +211,7 @@ final class ServiceCodec {
         ServicePodProto.newBuilder()
             .setNode(Objects.toString(pod.node(), ""))
             .setName(pod.name())
-            .setAddress(
-                ProtobufFieldConverter.string(
-                    pod.address() == null ? Bytes.EMPTY : pod.address().bytes()))
+            .setAddress(byteString(pod.address() == null ? Bytes.EMPTY : pod.address().bytes()))
             .setCondition(CONDITIONS.indexOf(attributes.condition()))
             .setZone(attributes.zone())
             .setHostname(attributes.hostname())
@@ -241,28 +229,21 @@ final class ServiceCodec {
     var targets = new TreeMap<String, Integer>();
     for (var target : proto.getTargetsList()) {
       targets.put(
-          ProtobufFieldConverter.text("service.pods.targets.name", target.getName()),
-          ProtobufFieldConverter.number(
-              "service.pods.targets.target_port", target.getTargetPort(), 0, PORT_MAX));
+          text("service.pods.targets.name", target.getName()),
+          optionalPort("service.pods.targets.target_port", target.getTargetPort()));
     }
     var flags = new TreeSet<>(FLAGS);
     flags.removeIf(flag -> !proto.getFlagsList().contains(FLAGS.indexOf(flag)));
     return new Pod(
-        proto.getNode().isEmpty()
-            ? null
-            : ProtobufFieldConverter.subject("service.pods.node", proto.getNode()),
-        ProtobufFieldConverter.text("service.pods.name", proto.getName()),
-        proto.getAddress().isEmpty()
-            ? null
-            : ProtobufFieldConverter.address("service.pods.address", proto.getAddress()),
+        proto.getNode().isEmpty() ? null : subject("service.pods.node", proto.getNode()),
+        text("service.pods.name", proto.getName()),
+        proto.getAddress().isEmpty() ? null : address("service.pods.address", proto.getAddress()),
         new PodAttributes(
             byNumber(CONDITIONS, proto.getCondition(), EndpointCondition.UNREADY),
-            ProtobufFieldConverter.text("service.pods.zone", proto.getZone()),
-            ProtobufFieldConverter.text("service.pods.hostname", proto.getHostname()),
-            ProtobufFieldConverter.list(
-                "service.pods.for_nodes", proto.getForNodesList(), ProtobufFieldConverter::text),
-            ProtobufFieldConverter.list(
-                "service.pods.for_zones", proto.getForZonesList(), ProtobufFieldConverter::text),
+            text("service.pods.zone", proto.getZone()),
+            text("service.pods.hostname", proto.getHostname()),
+            list("service.pods.for_nodes", proto.getForNodesList(), ProtobufFieldConverter::text),
+            list("service.pods.for_zones", proto.getForZonesList(), ProtobufFieldConverter::text),
             targets,
             flags));
   }
@@ -274,7 +255,7 @@ final class ServiceCodec {
           LocalPodProto.newBuilder()
               .setService(entry.service())
               .setPod(entry.pod())
-              .setAddress(ProtobufFieldConverter.string(entry.address().bytes()))
+              .setAddress(byteString(entry.address()))
               .setClaim(CLAIMS.indexOf(entry.claim()))
               .setSince(entry.since())
               .setListed(entry.listed()));
@@ -284,17 +265,17 @@ final class ServiceCodec {
 
   static LocalServicePods pods(LocalPodsProto proto) throws MalformedRecordException {
     return new LocalServicePods(
-        ProtobufFieldConverter.set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
+        set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
         proto.getDisconnected());
   }
 
   private static LocalServicePods.Entry entry(LocalPodProto proto) throws MalformedRecordException {
     return new LocalServicePods.Entry(
-        ProtobufFieldConverter.name("pods.service", proto.getService()),
-        ProtobufFieldConverter.name("pods.pod", proto.getPod()),
-        ProtobufFieldConverter.address("pods.address", proto.getAddress()),
+        name("pods.service", proto.getService()),
+        name("pods.pod", proto.getPod()),
+        address("pods.address", proto.getAddress()),
         byNumber(CLAIMS, proto.getClaim(), ReportedState.RUNNING),
-        Math.min(ProtobufFieldConverter.count("pods.since", proto.getSince()), 1L << 40),
+        Math.min(count("pods.since", proto.getSince()), 1L << 40),
         proto.getListed());
   }
 
@@ -307,7 +288,7 @@ final class ServiceCodec {
   }
 
   static PeerLatencies latencies(PeerLatenciesProto proto) throws MalformedRecordException {
-    ProtobufFieldConverter.number(
+    number(
         "latencies.distances",
         proto.getDistancesCount(),
         proto.getPeersCount(),
@@ -315,9 +296,8 @@ final class ServiceCodec {
     var distances = new TreeMap<Subject, Integer>();
     for (int i = 0; i < proto.getPeersCount(); i++) {
       distances.put(
-          ProtobufFieldConverter.subject("latencies.peers", proto.getPeers(i)),
-          ProtobufFieldConverter.number(
-              "latencies.distances", proto.getDistances(i), 0, PeerLatencies.DISTANCE_MAX));
+          subject("latencies.peers", proto.getPeers(i)),
+          number("latencies.distances", proto.getDistances(i), 0, PeerLatencies.DISTANCE_MAX));
     }
     return new PeerLatencies(distances);
   }

@@ -2,6 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import static io.selvedge.wire.ProtobufFieldConverter.address;
+import static io.selvedge.wire.ProtobufFieldConverter.byteString;
+import static io.selvedge.wire.ProtobufFieldConverter.bytes;
+import static io.selvedge.wire.ProtobufFieldConverter.checked;
+import static io.selvedge.wire.ProtobufFieldConverter.count;
+import static io.selvedge.wire.ProtobufFieldConverter.list;
+import static io.selvedge.wire.ProtobufFieldConverter.name;
+import static io.selvedge.wire.ProtobufFieldConverter.number;
+import static io.selvedge.wire.ProtobufFieldConverter.positive;
+import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
+import static io.selvedge.wire.ProtobufFieldConverter.set;
+import static io.selvedge.wire.ProtobufFieldConverter.subject;
+import static io.selvedge.wire.ProtobufFieldConverter.text;
+
 import com.google.protobuf.ByteString;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
@@ -19,34 +33,30 @@ final class TrustCodec {
   static RevocationProto revocation(Payload.Revocation revocation) {
     var proto =
         RevocationProto.newBuilder()
-            .setRevoked(ProtobufFieldConverter.string(revocation.revoked().bytes()))
+            .setRevoked(byteString(revocation.revoked()))
             .setReason(revocation.reason());
     if (revocation.holder()
         instanceof Payload.Revocation.RevokedKeyOwner(var node, var name, var address, var key)) {
       proto
           .setNode(node.toString())
           .setName(name)
-          .setIkeKey(ProtobufFieldConverter.string(key.spki()))
-          .setFabricAddress(ProtobufFieldConverter.string(address.bytes()));
+          .setIkeKey(byteString(key))
+          .setFabricAddress(byteString(address));
     }
     return proto.build();
   }
 
   static Payload revocation(RevocationProto proto) throws MalformedRecordException {
     return new Payload.Revocation(
-        new RecordPublicKey(
-            ProtobufFieldConverter.bytes("revocation.revoked", proto.getRevoked(), 32)),
-        ProtobufFieldConverter.text("revocation.reason", proto.getReason()),
+        recordKey("revocation.revoked", proto.getRevoked()),
+        text("revocation.reason", proto.getReason()),
         proto.getNode().isEmpty()
             ? null
             : new Payload.Revocation.RevokedKeyOwner(
-                ProtobufFieldConverter.subject("revocation.node", proto.getNode()),
-                ProtobufFieldConverter.name("revocation.name", proto.getName()),
-                ProtobufFieldConverter.address(
-                    "revocation.fabric_address", proto.getFabricAddress()),
-                ProtobufFieldConverter.checked(
-                    "revocation.ike_key",
-                    () -> new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey())))));
+                subject("revocation.node", proto.getNode()),
+                name("revocation.name", proto.getName()),
+                address("revocation.fabric_address", proto.getFabricAddress()),
+                checked("revocation.ike_key", () -> new IkeKey(bytes(proto.getIkeKey())))));
   }
 
   static TrustBundleProto bundle(Payload.TrustBundle bundle) {
@@ -57,19 +67,17 @@ final class TrustCodec {
 
   static Payload bundle(TrustBundleProto proto) throws MalformedRecordException {
     var authorities =
-        ProtobufFieldConverter.list(
+        list(
             "trust.authorities", proto.getAuthoritiesList(), (_, one) -> TrustCodec.authority(one));
-    return ProtobufFieldConverter.checked(
-        "trust.authorities", () -> new Payload.TrustBundle(authorities));
+    return checked("trust.authorities", () -> new Payload.TrustBundle(authorities));
   }
 
   private static AuthorityProto authority(RecordPublicKey key) {
-    return AuthorityProto.newBuilder().setKey(ProtobufFieldConverter.string(key.bytes())).build();
+    return AuthorityProto.newBuilder().setKey(byteString(key)).build();
   }
 
   private static RecordPublicKey authority(AuthorityProto proto) throws MalformedRecordException {
-    return new RecordPublicKey(
-        ProtobufFieldConverter.bytes("trust.authorities.key", proto.getKey(), 32));
+    return recordKey("trust.authorities.key", proto.getKey());
   }
 
   static RosterProto roster(Payload.Roster roster) {
@@ -77,24 +85,22 @@ final class TrustCodec {
         .setPublication(roster.publication())
         .setSlice(roster.slice())
         .setSlices(roster.slices())
-        .addAllLive(roster.live().stream().map(ProtobufFieldConverter::string).toList())
+        .addAllLive(roster.live().stream().map(ProtobufFieldConverter::byteString).toList())
         .build();
   }
 
   static Payload roster(RosterProto proto) throws MalformedRecordException {
-    long publication = ProtobufFieldConverter.count("roster.publication", proto.getPublication());
+    long publication = count("roster.publication", proto.getPublication());
     if (publication == 0) {
       throw new MalformedRecordException("roster.publication", "is missing");
     }
-    int slices =
-        ProtobufFieldConverter.number("roster.slices", proto.getSlices(), 1, Integer.MAX_VALUE);
-    int slice = ProtobufFieldConverter.number("roster.slice", proto.getSlice(), 0, slices - 1);
-    var live = ProtobufFieldConverter.set("roster.live", proto.getLiveList(), TrustCodec::hash);
-    return ProtobufFieldConverter.checked(
-        "roster.live", () -> new Payload.Roster(publication, slice, slices, live));
+    int slices = positive("roster.slices", proto.getSlices());
+    int slice = number("roster.slice", proto.getSlice(), 0, slices - 1);
+    var live = set("roster.live", proto.getLiveList(), TrustCodec::hash);
+    return checked("roster.live", () -> new Payload.Roster(publication, slice, slices, live));
   }
 
   private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
-    return ProtobufFieldConverter.bytes(field, value, Payload.Roster.HASH_SIZE);
+    return bytes(field, value, Payload.Roster.HASH_SIZE);
   }
 }
