@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import io.selvedge.socket.Sockets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -10,15 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects whether a node fails to reply because its certificate was issued by a different CA than
  * this node's.
  */
 record CaMismatchDetector(TlsStores stores) {
-  private static final Logger LOG = LoggerFactory.getLogger(CaMismatchDetector.class);
   private static final int TIMEOUT_MILLIS = 1_000;
 
   /**
@@ -31,7 +29,8 @@ record CaMismatchDetector(TlsStores stores) {
       // The timeout starts afterwards, because decrypting the key store is slow.
       var factory = TlsContexts.of(stores).getSocketFactory();
       var afterTimeout = CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-      afterTimeout.execute(() -> close(socket));
+      // Closing aborts a handshake, which the peer could otherwise prolong indefinitely.
+      afterTimeout.execute(() -> Sockets.closeQuietly(socket));
       var host = node.getAddress().getHostAddress();
       ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
       return false;
@@ -39,17 +38,6 @@ record CaMismatchDetector(TlsStores stores) {
       return rejected.getCause() instanceof CertificateException;
     } catch (IOException unreachable) {
       return false;
-    }
-  }
-
-  /**
-   * Closes the socket to abort a handshake, which the peer could otherwise prolong indefinitely.
-   */
-  private static void close(Socket socket) {
-    try {
-      socket.close();
-    } catch (IOException closedBefore) {
-      LOG.debug("failed to close the socket", closedBefore);
     }
   }
 }

@@ -3,9 +3,12 @@
 package io.selvedge.model;
 
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /** Computes SHA-256 hashes. */
 public final class Digests {
@@ -28,5 +31,16 @@ public final class Digests {
   /** Returns the first 16 digits of {@link #sha256Hex}, for use in names and identifiers. */
   public static String shortHex(String text) {
     return sha256Hex(text).substring(0, 16);
+  }
+
+  /** Returns a new HMAC-SHA256 function for a key. */
+  public static Mac hmacSha256(byte[] key) {
+    try {
+      var mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
+      return mac;
+    } catch (GeneralSecurityException impossible) {
+      throw new AssertionError(impossible);
+    }
   }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.socket;
 
+import io.selvedge.file.IoSupplier;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.SocketTimeoutException;
@@ -13,21 +14,16 @@ import java.util.concurrent.TimeUnit;
 
 /** A socket connection with a timeout on each blocking operation. */
 record TimeoutConnection(SocketChannel channel, Duration timeout) implements AutoCloseable {
-  /** A blocking I/O operation on the connection. */
-  @FunctionalInterface
-  interface Operation<T> {
-    T run() throws IOException;
-  }
 
   /**
    * Runs an operation with the timeout. A channel has no timeouts of its own, so on expiry the
    * channel is closed, which wakes the blocked thread.
    */
-  <T> T withTimeout(Operation<T> operation) throws IOException {
+  <T> T withTimeout(IoSupplier<T> operation) throws IOException {
     var timer = new CompletableFuture<Boolean>();
     var _ = timer.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS).exceptionally(_ -> abort());
     try {
-      return operation.run();
+      return operation.get();
     } catch (IOException cause) {
       throw timer.isCompletedExceptionally() ? timeoutError(cause) : cause;
     } finally {
@@ -65,11 +61,7 @@ record TimeoutConnection(SocketChannel channel, Duration timeout) implements Aut
   }
 
   private boolean abort() {
-    try {
-      channel.close();
-    } catch (IOException _) {
-      // the channel is closed even if close() fails
-    }
+    Sockets.closeQuietly(channel);
     return false;
   }
 

@@ -6,13 +6,11 @@ import akka.actor.ExtendedActorSystem;
 import akka.serialization.SerializerWithStringManifest;
 import akka.serialization.jackson.JacksonCborSerializer;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import java.io.NotSerializableException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Serializes each {@link HmacAuthenticatedMessage} as CBOR, authenticated with HMAC-SHA256 (RFC
@@ -24,11 +22,10 @@ public final class HmacSerializer extends SerializerWithStringManifest {
   /** The name of the setting that contains the hex-encoded HMAC key. */
   static final String KEY_SETTING = "selvedge.sharding.hmac-key";
 
-  private static final String ALGORITHM = "HmacSHA256";
   private static final int HMAC_SIZE = 32;
 
   private final JacksonCborSerializer inner;
-  private final SecretKeySpec key;
+  private final byte[] key;
 
   /**
    * Creates the serializer. Akka calls this constructor with the name of the serialization binding.
@@ -36,7 +33,7 @@ public final class HmacSerializer extends SerializerWithStringManifest {
   public HmacSerializer(ExtendedActorSystem system, String binding) {
     this.inner = new JacksonCborSerializer(system, binding);
     var hex = system.settings().config().getString(KEY_SETTING);
-    this.key = new SecretKeySpec(Bytes.ofHex(hex).toArray(), ALGORITHM);
+    this.key = Bytes.ofHex(hex).toArray();
   }
 
   @Override
@@ -72,14 +69,9 @@ public final class HmacSerializer extends SerializerWithStringManifest {
   }
 
   private byte[] hmac(String manifest, byte[] body) {
-    try {
-      var mac = Mac.getInstance(ALGORITHM);
-      mac.init(key);
-      mac.update(manifest.getBytes(StandardCharsets.UTF_8));
-      mac.update((byte) 0);
-      return mac.doFinal(body);
-    } catch (GeneralSecurityException everyJavaHasIt) {
-      throw new IllegalStateException(everyJavaHasIt);
-    }
+    var mac = Digests.hmacSha256(key);
+    mac.update(manifest.getBytes(StandardCharsets.UTF_8));
+    mac.update((byte) 0);
+    return mac.doFinal(body);
   }
 }

@@ -3,12 +3,11 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
 import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +20,6 @@ final class ServerCookies {
   private static final int COOKIE_SIZE = HASHED_SIZE + 8;
   private static final int VERSION = 1 << 24;
   private static final int LIFETIME_SECONDS = 3_600;
-  private static final String HASH = "HmacSHA256";
 
   private final ResolverIo io;
   private @Nullable Mac mac;
@@ -67,12 +65,7 @@ final class ServerCookies {
    */
   private Mac mac() {
     if (mac == null) {
-      try {
-        mac = Mac.getInstance(HASH);
-        mac.init(new SecretKeySpec(Bytes.ofLongs(io.random(), io.random()).toArray(), HASH));
-      } catch (GeneralSecurityException never) {
-        throw new IllegalStateException(HASH + " is not available in this JVM", never);
-      }
+      mac = Digests.hmacSha256(Bytes.ofLongs(io.random(), io.random()).toArray());
     }
     return mac;
   }

@@ -13,6 +13,7 @@ import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
@@ -83,11 +84,6 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
               + " spec.translateCIDRs in its Cluster.")
   private boolean translate;
 
-  /** A condition that the running cloud node is expected to satisfy within seconds. */
-  private interface AwaitedCondition {
-    boolean isTrue() throws IOException;
-  }
-
   @Override
   void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
       throws IOException, InterruptedException {
@@ -150,7 +146,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
   /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
   private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
       throws IOException, InterruptedException {
-    AwaitedCondition declared =
+    IoSupplier<Boolean> declared =
         () -> {
           var cluster = enrollment.effectiveIntent().clusterSet().clusters().get(name);
           return cluster != null && (!translate || cluster.translateCidrs());
@@ -166,7 +162,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
                     name,
                     translate ? " " + TRANSLATE_OPTION : ""));
       }
-    } else if (!declared.isTrue()) {
+    } else if (!declared.get()) {
       var file = "cluster-%s.yaml".formatted(name);
       var path = location.directories().intent().resolve(file);
       var empty =
@@ -197,10 +193,10 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
     }
   }
 
-  private static boolean await(AwaitedCondition condition)
+  private static boolean await(IoSupplier<Boolean> condition)
       throws IOException, InterruptedException {
     var poller = new ProgressPoller(POLL_INTERVAL, TIMEOUT);
-    while (!condition.isTrue()) {
+    while (!condition.get()) {
       if (!poller.pause()) {
         return false;
       }

@@ -4,11 +4,8 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.selvedge.file.Resources;
 import java.nio.file.Path;
-import java.util.Objects;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -46,7 +43,7 @@ final class CompletionCommand extends CliCommand {
             switch (shell) {
               case bash ->
                   AutoComplete.bash("selvedge", withClusterOptions(Selvedge.commandLine()));
-              case zsh, fish -> script("completion." + shell);
+              case zsh, fish -> Resources.text(CompletionCommand.class, "completion." + shell);
             });
     out().flush();
     return ExitCode.DONE.code();
@@ -64,13 +61,5 @@ final class CompletionCommand extends CliCommand {
     }
     line.getSubcommands().values().forEach(CompletionCommand::withClusterOptions);
     return line;
-  }
-
-  private static String script(String name) {
-    try (var in = Objects.requireNonNull(CompletionCommand.class.getResourceAsStream(name))) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
-    }
   }
 }

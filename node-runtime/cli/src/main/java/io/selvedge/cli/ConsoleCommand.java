@@ -12,6 +12,7 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.console.ConsoleLink;
 import io.selvedge.console.ConsoleRelay;
 import io.selvedge.console.ConsoleServer;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.json.Json;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -240,14 +241,8 @@ final class ConsoleCommand extends CliCommand {
     out().flush();
   }
 
-  /** Supplies the URL or file that a browser opens. */
-  @FunctionalInterface
-  private interface BrowserTarget {
-    String get() throws IOException;
-  }
-
   /** Starts the user's browser, and returns false if this host has no desktop. */
-  private static boolean openBrowser(BrowserTarget target) {
+  private static boolean openBrowser(IoSupplier<String> target) {
     var environment = System.getenv();
     var program = environment.getOrDefault("BROWSER", "");
     if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {

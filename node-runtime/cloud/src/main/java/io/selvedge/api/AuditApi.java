@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.HistoryQueryByNodeName;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.file.Resources;
 import io.selvedge.json.Json;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.EnumNames;
@@ -18,8 +17,6 @@ import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.RemoteClustersReply;
 import io.selvedge.node.diagnostics.RequestUri;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -71,12 +68,7 @@ public final class AuditApi {
 
   /** Returns the contents of {@code openapi.json}, the OpenAPI description of this API. */
   static String description() {
-    try (var in = AuditApi.class.getResourceAsStream("openapi.json")) {
-      return new String(
-          Objects.requireNonNull(in, "openapi.json is missing from the jar").readAllBytes(), UTF_8);
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
-    }
+    return Resources.text(AuditApi.class, "openapi.json");
   }
 
   /**

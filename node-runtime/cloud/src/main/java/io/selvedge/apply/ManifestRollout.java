@@ -5,6 +5,7 @@ package io.selvedge.apply;
 import io.selvedge.apply.RolloutObserver.DesiredStateStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
@@ -225,18 +226,13 @@ public final class ManifestRollout {
     return Texts.abbreviate(names, MAX_LISTED_NODES);
   }
 
-  /** A query to the cloud node. */
-  private interface CloudNodeQuery<R> {
-    R ask() throws IOException;
-  }
-
   /**
    * Queries the cloud node, and returns the fallback if the query fails. The caller then continues
    * to poll, because the node may only be busy applying the change.
    */
-  private static <R> R ask(CloudNodeQuery<R> query, R fallback) {
+  private static <R> R ask(IoSupplier<R> query, R fallback) {
     try {
-      return query.ask();
+      return query.get();
     } catch (IOException | CommandException unreachable) {
       return fallback;
     }

@@ -6,13 +6,13 @@ import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,8 +21,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Creates invitations for nodes that the manifests declare.
@@ -128,14 +126,9 @@ public record InvitationIssuer(
    * stored.
    */
   private static Bytes secret(String key, String node, Instant until) {
-    try {
-      var mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
-      return Bytes.of(
-          mac.doFinal("invitation %s %s".formatted(node, until).getBytes(StandardCharsets.UTF_8)));
-    } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException("HmacSHA256 is not available in this JVM", impossible);
-    }
+    var mac = Digests.hmacSha256(key.getBytes(StandardCharsets.UTF_8));
+    return Bytes.of(
+        mac.doFinal("invitation %s %s".formatted(node, until).getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Allows a revoked node to join again with tokens that are issued from now on. */

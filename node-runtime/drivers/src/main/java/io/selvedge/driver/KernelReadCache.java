@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
+import io.selvedge.file.IoSupplier;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,12 +32,6 @@ public final class KernelReadCache<T> {
   private long valueRevision;
   private long readAt;
 
-  /** Reads the state from the kernel. */
-  @FunctionalInterface
-  public interface KernelReader<T> {
-    T read() throws IOException;
-  }
-
   /**
    * Creates an empty cache.
    *
@@ -57,7 +52,7 @@ public final class KernelReadCache<T> {
   }
 
   /** Returns the cached result if it is still valid, and otherwise calls the reader. */
-  public T get(KernelReader<T> reader) throws IOException {
+  public T get(IoSupplier<T> reader) throws IOException {
     long current = revision.getAsLong();
     long now = System.nanoTime();
     int size = entries.getAsInt();
@@ -66,7 +61,7 @@ public final class KernelReadCache<T> {
             || now - readAt > TimeUnit.MILLISECONDS.toNanos(Math.min(size, MAX_HOLD_MILLIS));
     if (value == null || (current != valueRevision && mayRead) || now - readAt > MAX_AGE_NANOS) {
       value = null;
-      value = reader.read();
+      value = reader.get();
       valueRevision = current;
       readAt = now;
     }

@@ -5,14 +5,13 @@ package io.selvedge.process;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.Resources;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -139,9 +138,7 @@ public record SystemdUnits(Path root) {
   }
 
   /** Returns the template of a unit, which the build copies from {@code deploy/units}. */
-  private static String template(String unit) throws IOException {
-    try (var in = Objects.requireNonNull(SystemdUnits.class.getResourceAsStream(unit))) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
+  private static String template(String unit) {
+    return Resources.text(SystemdUnits.class, unit);
   }
 }

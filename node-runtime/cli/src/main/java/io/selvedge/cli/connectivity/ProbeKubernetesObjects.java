@@ -7,16 +7,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
+import io.selvedge.file.Resources;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Texts;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 
 /** Builds the Kubernetes objects of a connectivity test, and reads the answers of its pods. */
 final class ProbeKubernetesObjects {
@@ -24,7 +21,7 @@ final class ProbeKubernetesObjects {
   static final int MAX_PROBES_PER_POD = 40;
 
   static final String ACCOUNT = "probe";
-  static final String SCRIPT = loadScript();
+  static final String SCRIPT = Resources.text(ProbeKubernetesObjects.class, "probe.sh");
 
   private ProbeKubernetesObjects() {}
 
@@ -175,14 +172,5 @@ final class ProbeKubernetesObjects {
     security.putObject("capabilities").putArray("drop").add("ALL");
     security.putObject("seccompProfile").put("type", "RuntimeDefault");
     return pod;
-  }
-
-  private static String loadScript() {
-    try (var script =
-        Objects.requireNonNull(ProbeKubernetesObjects.class.getResourceAsStream("probe.sh"))) {
-      return new String(script.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException damaged) {
-      throw new UncheckedIOException(damaged);
-    }
   }
 }

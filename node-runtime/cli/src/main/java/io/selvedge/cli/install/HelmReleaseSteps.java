@@ -7,6 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.model.AgentPod;
@@ -375,18 +376,13 @@ final class HelmReleaseSteps implements AutoCloseable {
     helm.rollBack(revision, this::renewLease);
   }
 
-  /** Reads the present state of a step. */
-  interface ProgressSource {
-    InstallProgress read() throws IOException;
-  }
-
   /** Polls a step until it is complete. Each new summary restarts the default timeout. */
-  InstallProgress await(ProgressSource source) throws InterruptedException {
+  InstallProgress await(IoSupplier<InstallProgress> source) throws InterruptedException {
     var poller = new ProgressPoller(POLL_INTERVAL, options.timeout.remaining());
     while (true) {
       InstallProgress progress;
       try {
-        progress = source.read();
+        progress = source.get();
       } catch (IOException failed) {
         progress =
             new InstallProgress(

@@ -4,6 +4,7 @@ package io.selvedge.cli.kube;
 
 import io.selvedge.cli.node.SupportBundleCommand;
 import io.selvedge.cli.support.CommandFailure;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.node.diagnostics.SupportBundleTransfer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,22 +31,17 @@ public final class FabricSupportBundle {
 
   private static final int PARALLEL_PARTS = 8;
 
-  /** Reads one part of the bundle. */
-  public interface PartReader {
-    byte[] read() throws IOException;
-  }
-
-  private final Map<String, PartReader> parts = new LinkedHashMap<>();
+  private final Map<String, IoSupplier<byte[]>> parts = new LinkedHashMap<>();
   private final SortedMap<String, String> failures = new TreeMap<>();
   private boolean finished;
 
   /** Adds a text file. Parts are started in the order in which they are added. */
-  public void addText(String file, PartReader text) {
+  public void addText(String file, IoSupplier<byte[]> text) {
     parts.put(file, text);
   }
 
   /** Adds the zipped bundle of a node, whose files are stored under {@code nodes/NAME/}. */
-  public void addNode(String node, PartReader zip) {
+  public void addNode(String node, IoSupplier<byte[]> zip) {
     parts.put("nodes/" + node + "/", zip);
   }
 
@@ -81,9 +77,9 @@ public final class FabricSupportBundle {
     }
   }
 
-  private void collect(String name, PartReader part, ZipOutputStream zip) {
+  private void collect(String name, IoSupplier<byte[]> part, ZipOutputStream zip) {
     try {
-      var files = name.endsWith("/") ? unzip(part.read()) : Map.of("", part.read());
+      var files = name.endsWith("/") ? unzip(part.get()) : Map.of("", part.get());
       synchronized (this) {
         if (!finished) {
           for (var file : files.entrySet()) {

@@ -5,10 +5,10 @@ package io.selvedge.driver.cni;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.file.Resources;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -151,13 +151,11 @@ record CniPluginInstaller(@Nullable Path binDir, Path ipamDir, @Nullable Path so
     }
   }
 
-  private String script(String name) throws IOException {
-    try (var in = Objects.requireNonNull(CniPluginInstaller.class.getResourceAsStream(name))) {
-      var text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-      return name.equals(IPAM)
-          ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".released"))
-          : text.replace("DIRECTORY", quoted(PodAttachmentSource.DIRECTORY));
-    }
+  private String script(String name) {
+    var text = Resources.text(CniPluginInstaller.class, name);
+    return name.equals(IPAM)
+        ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".released"))
+        : text.replace("DIRECTORY", quoted(PodAttachmentSource.DIRECTORY));
   }
 
   private String quoted(String directory) {

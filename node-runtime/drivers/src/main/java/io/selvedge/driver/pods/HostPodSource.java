@@ -3,6 +3,7 @@
 package io.selvedge.driver.pods;
 
 import io.selvedge.driver.PodSource;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -100,13 +101,9 @@ public final class HostPodSource implements PodSource {
         .collect(Collectors.toSet());
   }
 
-  private interface SandboxQuery<T> {
-    T run() throws IOException;
-  }
-
-  private static <T> @Nullable T attempt(SandboxQuery<T> query) {
+  private static <T> @Nullable T attempt(IoSupplier<T> query) {
     try {
-      return query.run();
+      return query.get();
     } catch (IOException | DirectoryIteratorException failure) {
       LOG.debug("failed to query a pod source", failure);
       return null;

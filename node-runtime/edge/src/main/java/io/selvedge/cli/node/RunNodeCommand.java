@@ -6,6 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.model.Digests;
 import io.selvedge.node.Node;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.settings.NodeIdentity;
@@ -23,8 +24,6 @@ import java.security.KeyFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -123,7 +122,7 @@ public final class RunNodeCommand extends CliCommand {
     LoggerFactory.getILoggerFactory();
     try {
       KeyFactory.getInstance("EC");
-      Mac.getInstance("HmacSHA256").init(new SecretKeySpec(new byte[1], "HmacSHA256"));
+      var _ = Digests.hmacSha256(new byte[1]);
       JSON.std.mapFrom("{\"ready\":[1]}");
     } catch (GeneralSecurityException
         | IOException ignored) { // The node agent will hit the same error and report it.

@@ -11,6 +11,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
@@ -59,10 +60,6 @@ public final class SupportBundleCommand extends CliCommand {
               + "|(?<=(?i:password)=)[^&\\s\"]+"
               + "|(?<=://)[^/@\\s:]+:[^/@\\s]+(?=@)");
 
-  private interface BundleSource {
-    String read() throws IOException;
-  }
-
   @Mixin private NodeConfigOption node;
 
   @Option(
@@ -107,7 +104,7 @@ public final class SupportBundleCommand extends CliCommand {
       for (var source : sources(settings, new CommandRunner(prefix, TIMEOUT), log).entrySet()) {
         String text;
         try {
-          text = source.getValue().read();
+          text = source.getValue().get();
         } catch (IOException failed) {
           text = "could not be collected: " + failed.getMessage() + "\n";
           missing.add(source.getKey());
@@ -124,9 +121,9 @@ public final class SupportBundleCommand extends CliCommand {
     return SECRET.matcher(text).replaceAll("REDACTED");
   }
 
-  private static SortedMap<String, BundleSource> sources(
+  private static SortedMap<String, IoSupplier<String>> sources(
       NodeSettings settings, CommandRunner host, @Nullable Path log) {
-    var sources = new TreeMap<String, BundleSource>();
+    var sources = new TreeMap<String, IoSupplier<String>>();
     sources.put("version.txt", VersionCommand::line);
     sources.put(
         "settings.conf",
@@ -187,7 +184,7 @@ public final class SupportBundleCommand extends CliCommand {
     return sources;
   }
 
-  private static BundleSource outputOf(CommandRunner host, String... command) {
+  private static IoSupplier<String> outputOf(CommandRunner host, String... command) {
     return () -> host.run("", command);
   }
 }

@@ -11,6 +11,7 @@ import io.selvedge.paths.StunResult;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
+import io.selvedge.socket.Sockets;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -128,7 +129,7 @@ public final class HostNatTraversal implements NatTraversal {
   public void close() {
     stun.close();
     tcpClients.values().forEach(TcpEncapClient::close);
-    UdpChannels.close(tcpServer);
-    UdpChannels.close(natSocket);
+    Sockets.closeQuietly(tcpServer);
+    Sockets.closeQuietly(natSocket);
   }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.paths.PathQuality;
+import io.selvedge.socket.Sockets;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -134,6 +135,6 @@ final class IkeTcpStream implements Closeable {
 
   @Override
   public void close() {
-    UdpChannels.close(socket);
+    Sockets.closeQuietly(socket);
   }
 }

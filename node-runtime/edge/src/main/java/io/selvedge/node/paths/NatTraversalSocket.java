@@ -8,6 +8,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.socket.DatagramListener;
+import io.selvedge.socket.Sockets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -89,6 +90,6 @@ final class NatTraversalSocket implements Closeable {
 
   @Override
   public void close() {
-    UdpChannels.close(channel);
+    Sockets.closeQuietly(channel);
   }
 }

@@ -6,6 +6,7 @@ import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.DatagramListener;
+import io.selvedge.socket.Sockets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
@@ -46,7 +47,7 @@ final class StunServer implements AutoCloseable {
     var local = Set.copyOf(allowed.values());
     for (var address : List.copyOf(channels.keySet())) {
       if (!local.contains(address)) {
-        UdpChannels.close(channels.remove(address));
+        Sockets.closeQuietly(channels.remove(address));
       }
     }
     local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);

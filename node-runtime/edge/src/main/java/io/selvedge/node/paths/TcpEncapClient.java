@@ -5,6 +5,7 @@ package io.selvedge.node.paths;
 import io.selvedge.model.Bytes;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
+import io.selvedge.socket.Sockets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -108,7 +109,7 @@ final class TcpEncapClient implements Closeable {
 
   @Override
   public void close() {
-    UdpChannels.close(channel);
+    Sockets.closeQuietly(channel);
     closeStreams();
   }
 }

@@ -4,6 +4,7 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.socket.Sockets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -86,7 +87,7 @@ final class TcpEncapServer implements Closeable {
                 ? unauthenticated.firstEntry().getKey()
                 : null;
     unauthenticated.remove(oldest);
-    UdpChannels.close(oldest);
+    Sockets.closeQuietly(oldest);
     unauthenticated.put(socket, origin);
   }
 
@@ -144,7 +145,7 @@ final class TcpEncapServer implements Closeable {
 
   @Override
   public void close() {
-    UdpChannels.close(server);
-    sockets.forEach(UdpChannels::close);
+    Sockets.closeQuietly(server);
+    sockets.forEach(Sockets::closeQuietly);
   }
 }

@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
+import io.selvedge.socket.Sockets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -86,7 +87,7 @@ public final class UdpIkeProber implements IkeProber {
     pending.put(spi, endpoint);
     try {
       var message = message(spi, endpoint.port());
-      var to = new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
+      var to = UdpChannels.of(endpoint);
       channel().send(message, to);
     } catch (IOException failed) {
       LOG.debug("failed to send an IKE probe to {}", endpoint, failed);
@@ -95,13 +96,7 @@ public final class UdpIkeProber implements IkeProber {
 
   @Override
   public synchronized void close() {
-    try {
-      if (channel != null) {
-        channel.close();
-      }
-    } catch (IOException unclean) {
-      LOG.debug("ignoring an error while closing the IKE probe socket", unclean);
-    }
+    Sockets.closeQuietly(channel);
     channel = null;
   }
 

@@ -5,8 +5,8 @@ package io.selvedge.node.services;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
+import io.selvedge.socket.Sockets;
 import java.io.BufferedInputStream;
-import java.io.Closeable;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -59,7 +59,7 @@ final class HealthCheckServer implements AutoCloseable {
                 Collectors.toMap(HealthCheckResponse::port, each -> each, (first, _) -> first));
     listeners.forEach((port, listener) -> {
       if (!checks.containsKey(port)) {
-        closeQuietly(listener);
+        Sockets.closeQuietly(listener);
       }
     });
     listeners.keySet().retainAll(checks.keySet());
@@ -90,7 +90,7 @@ final class HealthCheckServer implements AutoCloseable {
           connections.removeIf(Socket::isClosed);
           connections.add(client);
           if (connections.size() > MAX_CONNECTIONS) {
-            closeQuietly(connections.remove());
+            Sockets.closeQuietly(connections.remove());
           }
         }
         Thread.ofVirtual().name(COMPONENT).start(() -> respond(client));
@@ -138,14 +138,6 @@ final class HealthCheckServer implements AutoCloseable {
         "Connection: close",
         "",
         body);
-  }
-
-  private static void closeQuietly(Closeable socket) {
-    try {
-      socket.close();
-    } catch (IOException failed) {
-      LOG.debug("failed to close a health check socket", failed);
-    }
   }
 
   @Override

@@ -3,16 +3,15 @@
 package io.selvedge.node.store;
 
 import io.selvedge.disk.FileStorage;
+import io.selvedge.model.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,12 +28,7 @@ final class StoreHmacKey {
   private final Mac mac;
 
   private StoreHmacKey(byte[] key) {
-    try {
-      mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key, "HmacSHA256"));
-    } catch (GeneralSecurityException impossible) {
-      throw new AssertionError(impossible);
-    }
+    mac = Digests.hmacSha256(key);
   }
 
   /** Reads the key from disk, or returns null if the key file is missing or corrupt. */

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
+import io.selvedge.socket.Sockets;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -118,7 +119,7 @@ class StunAndTcpEncapTest {
       assertThatThrownBy(sockets.getLast().getInputStream()::read)
           .isInstanceOf(SocketTimeoutException.class);
     } finally {
-      sockets.forEach(UdpChannels::close);
+      sockets.forEach(Sockets::closeQuietly);
     }
   }
 }
