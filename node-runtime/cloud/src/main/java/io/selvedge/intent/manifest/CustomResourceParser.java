@@ -242,10 +242,7 @@ final class CustomResourceParser {
       connectors.add(connector);
     }
     clusterCidrs.nonEmptyItems();
-    var pools = new ArrayList<ValueWithLocation<PodPool>>();
-    for (var item : spec.items("podPools")) {
-      pools.add(podPool(item));
-    }
+    var pools = spec.items("podPools", CustomResourceParser::podPool);
     var remoteCidrs = RemoteClusterCidrParser.remoteCidrs(spec.find("remoteCIDRs"));
     var policies = spec.section("networkPolicy");
     return new DeclaredObject.OfFabric(
@@ -386,10 +383,7 @@ final class CustomResourceParser {
     if (list == null) {
       return new Connector(name, List.of(), List.of(), 0, drain);
     }
-    var texts = new ArrayList<ValueWithLocation<String>>();
-    for (var text : list.nonEmptyItems()) {
-      texts.add(text.locatedText());
-    }
+    var texts = YamlField.readAll(list.nonEmptyItems(), YamlField::locatedText);
     var addresses = PublicAddresses.of(texts, onIgnored);
     if (addresses.isEmpty()) {
       throw list.fault("contains no usable address", "add at least one address");

@@ -74,10 +74,9 @@ final class LabelAndSelectorParser {
     item.allowOnly(Set.of("key", "operator", "values"));
     var key = item.get("key", "key: app");
     var operator = ManifestValueParser.choice(item.get("operator", "operator: In"), OPERATORS);
-    var values = new TreeSet<String>();
-    for (var value : item.items("values")) {
-      values.add(ManifestValueParser.labelValue(value.locatedText()));
-    }
+    var values =
+        new TreeSet<>(
+            item.items("values", value -> ManifestValueParser.labelValue(value.locatedText())));
     if (values.isEmpty() == (operator == Operator.IN || operator == Operator.NOT_IN)) {
       throw item.fault(
           "the operator %s %s"

@@ -67,11 +67,7 @@ public final class ManifestValueParser {
   }
 
   static List<ValueWithLocation<Cidr>> cidrs(YamlField list) throws ManifestException {
-    var cidrs = new ArrayList<ValueWithLocation<Cidr>>();
-    for (var item : list.items()) {
-      cidrs.add(cidr(item));
-    }
-    return cidrs;
+    return YamlField.readAll(list.items(), ManifestValueParser::cidr);
   }
 
   /** Parses a comma-separated list of CIDRs. */

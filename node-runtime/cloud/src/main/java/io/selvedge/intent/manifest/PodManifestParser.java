@@ -105,17 +105,12 @@ public final class PodManifestParser {
   }
 
   private static List<IpAddress> addresses(YamlField status) throws ManifestException {
-    var fields = new ArrayList<YamlField>();
-    for (var item : status.items("podIPs")) {
-      fields.add(item.get("ip", "ip: 10.244.1.2"));
-    }
+    var fields = new ArrayList<>(status.items("podIPs", item -> item.get("ip", "ip: 10.244.1.2")));
     if (fields.isEmpty() && !status.text("podIP").isEmpty()) {
       fields.add(status.get("podIP", "podIP: 10.244.1.2"));
     }
-    var addresses = new ArrayList<IpAddress>();
-    for (var field : fields) {
-      addresses.add(ManifestValueParser.address(field.locatedText()));
-    }
+    var addresses =
+        YamlField.readAll(fields, field -> ManifestValueParser.address(field.locatedText()));
     if (addresses.stream().map(IpAddress::isV6).distinct().count() < addresses.size()) {
       throw fields
           .getLast()

@@ -219,10 +219,7 @@ final class PolicyManifestParser {
     var types = policyTypes(spec.allowOnly(SPEC_FIELDS));
     var rules = new TreeMap<Direction, List<Rule>>();
     for (var direction : Direction.values()) {
-      var list = new ArrayList<Rule>();
-      for (var item : spec.items(rulesField(direction))) {
-        list.add(rule(item, direction));
-      }
+      var list = spec.items(rulesField(direction), item -> rule(item, direction));
       if (types.contains(direction)) {
         rules.put(direction, list);
       } else if (!list.isEmpty()) {
@@ -251,10 +248,9 @@ final class PolicyManifestParser {
 
   /** Returns the listed directions. The default is ingress, and egress if it has a rule. */
   private static Set<Direction> policyTypes(YamlField spec) throws ManifestException {
-    var types = new TreeSet<Direction>();
-    for (var item : spec.items("policyTypes")) {
-      types.add(ManifestValueParser.choice(item, DIRECTIONS));
-    }
+    var types =
+        new TreeSet<>(
+            spec.items("policyTypes", item -> ManifestValueParser.choice(item, DIRECTIONS)));
     if (!types.isEmpty()) {
       return types;
     }
@@ -263,15 +259,11 @@ final class PolicyManifestParser {
 
   private Rule rule(YamlField rule, Direction direction) throws ManifestException {
     rule.allowOnly(Set.of(peersField(direction), "ports"));
-    var peers = new ArrayList<Peer>();
-    for (var item : rule.items(peersField(direction))) {
-      peers.add(peer(item));
-    }
-    var ports = new ArrayList<Port>();
-    for (var item : rule.items("ports")) {
-      ports.add(port(item));
-    }
-    return new Rule("", Action.ACCEPT, peers, ports);
+    return new Rule(
+        "",
+        Action.ACCEPT,
+        rule.items(peersField(direction), this::peer),
+        rule.items("ports", PolicyManifestParser::port));
   }
 
   private Peer peer(YamlField peer) throws ManifestException {
@@ -449,11 +441,9 @@ final class PolicyManifestParser {
       return List.of(new Peer.PodSelectorPeer(selector(peer, field)));
     }
     if (field.equals("networks") && direction == Direction.EGRESS) {
-      var networks = new ArrayList<Peer>();
-      for (var item : peer.get(field, "networks: [10.0.0.0/8]").nonEmptyItems()) {
-        networks.add(new Peer.CidrPeer(ManifestValueParser.lenientCidr(item), new TreeSet<>()));
-      }
-      return networks;
+      return YamlField.readAll(
+          peer.get(field, "networks: [10.0.0.0/8]").nonEmptyItems(),
+          item -> new Peer.CidrPeer(ManifestValueParser.lenientCidr(item), new TreeSet<>()));
     }
     warnings.add(
         peer.warning(

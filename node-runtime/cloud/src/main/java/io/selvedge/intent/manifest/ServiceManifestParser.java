@@ -337,11 +337,7 @@ final class ServiceManifestParser {
   }
 
   private static List<String> names(YamlField hints, String kind) throws ManifestException {
-    var names = new ArrayList<String>();
-    for (var hint : hints.items(kind)) {
-      names.add(hint.get("name", "name: a").text());
-    }
-    return names;
+    return hints.items(kind, hint -> hint.get("name", "name: a").text());
   }
 
   static int number(YamlField field, int max) throws ManifestException {

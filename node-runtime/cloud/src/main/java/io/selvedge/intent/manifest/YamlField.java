@@ -440,4 +440,23 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
     return new ManifestException(
         location.error("is not valid %s: %s".formatted(language, problem), "correct the syntax"));
   }
+
+  /** Converts a field to a value. */
+  interface Reader<T> {
+    T read(YamlField field) throws ManifestException;
+  }
+
+  /** Converts each field in order, and stops at the first invalid one. */
+  static <T> List<T> readAll(List<YamlField> fields, Reader<T> reader) throws ManifestException {
+    var values = new ArrayList<T>();
+    for (var field : fields) {
+      values.add(reader.read(field));
+    }
+    return values;
+  }
+
+  /** Converts each item of an optional list. */
+  <T> List<T> items(String name, Reader<T> reader) throws ManifestException {
+    return readAll(items(name), reader);
+  }
 }
