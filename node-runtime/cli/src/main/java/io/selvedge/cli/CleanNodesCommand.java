@@ -4,9 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.setup.NodeMetadataCleanup;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -35,11 +33,9 @@ final class CleanNodesCommand extends CliCommand {
             "would remove Selvedge's conditions and annotations from %d Nodes"
                 .formatted(new NodeMetadataCleanup(cluster).count()));
       }
-      CommandResultPrinter.print(
-          out(),
+      return done(
           "removed Selvedge's conditions and annotations from %d Nodes"
               .formatted(new NodeMetadataCleanup(cluster).run()));
     }
-    return ExitCode.DONE.code();
   }
 }

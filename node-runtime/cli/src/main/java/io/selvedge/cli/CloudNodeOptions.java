@@ -4,14 +4,20 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.kube.ProgressPoller;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OnlineGrantAwaiter;
+import io.selvedge.join.ClusterSetToken;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import picocli.CommandLine.Mixin;
 
 /**
@@ -65,5 +71,30 @@ final class CloudNodeOptions {
         return;
       }
     }
+  }
+
+  /**
+   * Returns the issuer of this node's invitations.
+   *
+   * @param hosts the addresses that the user gave, or none to use the public ones in the manifests
+   * @param invitee who connects to the addresses, for the error message
+   */
+  static InvitationIssuer issuer(
+      NodeSettings node, NodeEnrollment enrollment, List<String> hosts, String invitee)
+      throws IOException {
+    var reachable =
+        hosts.isEmpty() ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent()) : hosts;
+    if (reachable.isEmpty()) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          ("node %s has no public address in the manifests; use --address to specify where %s can"
+                  + " reach it")
+              .formatted(node.name(), invitee));
+    }
+    int port = NodeSettings.port(node.all(), "authority.tokens.port");
+    return new InvitationIssuer(
+        enrollment,
+        reachable.stream().map(host -> ClusterSetToken.address(host, port)).toList(),
+        NodeIdentity.load(node.enrollment()).grant().ikeKey());
   }
 }

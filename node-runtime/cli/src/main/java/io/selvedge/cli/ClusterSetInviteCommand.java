@@ -11,15 +11,10 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetTokenManager;
-import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.directory.ManifestChange;
-import io.selvedge.join.ClusterSetToken;
-import io.selvedge.join.JoinServerInfo;
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.node.settings.NodeIdentity;
-import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -100,7 +95,9 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
           "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
               .formatted(name, name));
     }
-    var server = server(location.node(), enrollment);
+    var server =
+        CloudNodeOptions.issuer(location.node(), enrollment, addresses, "the other cluster")
+            .endpoint();
     if (dryRun.isSet()) {
       preview("would print a token with which cluster %s can join".formatted(name));
       return;
@@ -122,25 +119,6 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
             "the token for cluster %s is valid until %s; run this with its kubeconfig context, or on its cloud node:%n%n  selvedge cluster join %s%n"
                 .formatted(name, Terminal.time(until), token.text()),
         () -> new Output(name, token.host(), token.text(), until));
-  }
-
-  private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {
-    var hosts =
-        addresses.isEmpty()
-            ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
-            : addresses;
-    if (hosts.isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE,
-          "node %s has no public address in the manifests; use --address to specify where the other cluster can reach it"
-              .formatted(node.name()));
-    }
-    int port = NodeSettings.port(node.all(), "authority.tokens.port");
-    return new InvitationIssuer(
-            enrollment,
-            hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList(),
-            NodeIdentity.load(node.enrollment()).grant().ikeKey())
-        .endpoint();
   }
 
   /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */

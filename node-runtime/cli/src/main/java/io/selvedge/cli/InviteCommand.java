@@ -13,9 +13,7 @@ import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
-import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
-import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -169,10 +167,7 @@ final class InviteCommand extends CliCommand {
 
   private InvitationIssuer issuer(NodeSettings settings, NodeEnrollment enrollment)
       throws IOException {
-    return new InvitationIssuer(
-        enrollment,
-        joinAddresses(settings, enrollment),
-        NodeIdentity.load(settings.enrollment()).grant().ikeKey());
+    return CloudNodeOptions.issuer(settings, enrollment, addresses, "new nodes");
   }
 
   private void invite(NodeSettings settings, NodeEnrollment enrollment)
@@ -196,24 +191,6 @@ final class InviteCommand extends CliCommand {
               invitation.node(), Terminal.time(invitation.expiresAt()), invitation.token());
     }
     out().flush();
-  }
-
-  private List<String> joinAddresses(NodeSettings settings, NodeEnrollment enrollment)
-      throws IOException {
-    var self = settings.name();
-    int port = NodeSettings.port(settings.all(), "authority.tokens.port");
-    var hosts =
-        addresses.isEmpty()
-            ? InvitationIssuer.hosts(self, enrollment.effectiveIntent())
-            : addresses;
-    if (hosts.isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE,
-          ("node %s has no public address in the manifests; use --address"
-                  + " to specify where new nodes can reach it")
-              .formatted(self));
-    }
-    return hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList();
   }
 
   private static String outcome(String name, @Nullable InvitationState invited) {

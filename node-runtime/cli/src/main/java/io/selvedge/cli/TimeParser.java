@@ -11,10 +11,7 @@ import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -43,75 +40,42 @@ final class TimeParser {
    */
   Instant parse(String text) {
     var input = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
-    return firstMatch(
-            input,
-            this::parseRelative,
-            this::day,
-            form(written -> OffsetDateTime.parse(written).toInstant()),
-            form(written -> local(LocalDateTime.parse(written.replace(' ', 't')))),
-            form(written -> local(LocalDate.parse(written).atStartOfDay())),
-            form(written -> local(now.toLocalDate().atTime(LocalTime.parse(written)))))
-        .orElseThrow(() ->
-            new IllegalArgumentException(
-                ("invalid time '%s': use a format such as"
-                        + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
-                        + " yesterday 14:00, 10m or now")
-                    .formatted(text)));
-  }
-
-  private Optional<Instant> parseRelative(String input) {
-    if (input.equals("now")) {
-      return Optional.of(now.toInstant());
-    }
-    if (!AGO.matcher(input).matches()) {
-      return Optional.empty();
-    }
     try {
-      return Optional.of(now.toInstant().minus(DurationArgument.sum(input)));
-    } catch (ArithmeticException | NumberFormatException | DateTimeException tooLong) {
-      return Optional.empty();
+      return parseNormalized(input);
+    } catch (ArithmeticException | NumberFormatException | DateTimeException invalid) {
+      throw new IllegalArgumentException(
+          ("invalid time '%s': use a format such as 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
+                  + " yesterday 14:00, 10m or now")
+              .formatted(text),
+          invalid);
     }
   }
 
-  private Optional<Instant> day(String input) {
-    var words = input.split(" ", 2);
-    var day =
-        switch (words[0]) {
-          case "today" -> now.toLocalDate();
-          case "yesterday" -> now.toLocalDate().minusDays(1);
-          default -> null;
-        };
-    if (day == null) {
-      return Optional.empty();
+  private Instant parseNormalized(String input) {
+    if (input.equals("now")) {
+      return now.toInstant();
     }
-    return words.length == 1
-        ? Optional.of(local(day.atStartOfDay()))
-        : form(time -> local(day.atTime(LocalTime.parse(time)))).apply(words[1]);
+    if (AGO.matcher(input).matches()) {
+      return now.toInstant().minus(DurationArgument.sum(input));
+    }
+    var words = input.split(" ", 2);
+    if (words[0].equals("today") || words[0].equals("yesterday")) {
+      var day = now.toLocalDate().minusDays(words[0].equals("today") ? 0 : 1);
+      return local(day.atTime(words.length == 1 ? LocalTime.MIDNIGHT : LocalTime.parse(words[1])));
+    }
+    if (!input.contains(":")) {
+      return local(LocalDate.parse(input).atStartOfDay());
+    }
+    if (!input.contains("-")) {
+      return local(now.toLocalDate().atTime(LocalTime.parse(input)));
+    }
+    boolean hasOffset = input.matches(".*:.*[z+-].*");
+    return hasOffset
+        ? OffsetDateTime.parse(input).toInstant()
+        : local(LocalDateTime.parse(input.replace(' ', 't')));
   }
 
   private Instant local(LocalDateTime moment) {
     return moment.atZone(now.getZone()).toInstant();
-  }
-
-  @SafeVarargs
-  private static Optional<Instant> firstMatch(
-      String input, Function<String, Optional<Instant>>... forms) {
-    for (var form : forms) {
-      var moment = form.apply(input);
-      if (moment.isPresent()) {
-        return moment;
-      }
-    }
-    return Optional.empty();
-  }
-
-  private static Function<String, Optional<Instant>> form(Function<String, Instant> parse) {
-    return written -> {
-      try {
-        return Optional.of(parse.apply(written));
-      } catch (DateTimeParseException other) {
-        return Optional.empty();
-      }
-    };
   }
 }

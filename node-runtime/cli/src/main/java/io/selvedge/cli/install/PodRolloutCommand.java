@@ -5,8 +5,6 @@ package io.selvedge.cli.install;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
-import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,8 +31,7 @@ public final class PodRolloutCommand extends CliCommand {
     try (var session = new HelmReleaseSteps(options, err())) {
       var _ = new AgentPodClient(session.cluster().client()).fabric();
       var progress = session.awaitRollout();
-      CommandResultPrinter.print(out(), progress.summary(), progress.notes());
+      return done(progress.summary(), progress.notes());
     }
-    return ExitCode.DONE.code();
   }
 }

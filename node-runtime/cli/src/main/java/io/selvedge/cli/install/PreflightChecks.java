@@ -146,7 +146,6 @@ final class PreflightChecks {
   }
 
   private void checkCidrs() {
-    int before = findings.size();
     var ranges = new LinkedHashMap<String, List<Cidr>>();
     var pools = new ArrayList<Cidr>();
     for (var name :
@@ -221,7 +220,7 @@ final class PreflightChecks {
             "pass --edge-pod-cidr with an unused range");
       }
     }
-    passIfUnchanged(before, "cidrs", "the pod, Service and host ranges do not overlap");
+    passIfNothingFound("cidrs", "the pod, Service and host ranges do not overlap");
   }
 
   private void rejectOverlap(String name, List<Cidr> cidrs, String otherName, List<Cidr> others) {
@@ -249,7 +248,6 @@ final class PreflightChecks {
   }
 
   private void checkPorts() {
-    int before = findings.size();
     var everywhere = List.of("UDP 500", "UDP 4500");
     var onConnector = new ArrayList<>(everywhere);
     onConnector.addAll(List.of("UDP 3478", "TCP 7949"));
@@ -284,7 +282,7 @@ final class PreflightChecks {
           "FabEdge is still installed, and uses the IKE ports",
           "remove it as described in docs/how-to/migrate-from-fabedge.md");
     }
-    passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
+    passIfNothingFound("ports", "no other pod declares Selvedge's host ports");
     var addresses = values.list("cluster.connectorPublicAddresses");
     add(
         PreflightFinding.Outcome.UNCHECKED,
@@ -327,7 +325,6 @@ final class PreflightChecks {
   }
 
   private void checkCni(boolean willPatch) {
-    int before = findings.size();
     for (var set : cniOnEdges()) {
       reportDaemonSet("cni", set, PreflightFinding.Outcome.FAILED, willPatch);
       add(
@@ -378,16 +375,14 @@ final class PreflightChecks {
               .formatted(KubeObjects.name(set)),
           "remove EdgeMesh, or turn off Raven's tunnel mode");
     }
-    passIfUnchanged(before, "cni", "no other CNI plugin runs on the edges");
+    passIfNothingFound("cni", "no other CNI plugin runs on the edges");
   }
 
   private void checkKubeProxy(boolean willPatch) {
-    int before = findings.size();
     kubeProxyOnEdges()
         .forEach(
             set -> reportDaemonSet("kube-proxy", set, PreflightFinding.Outcome.WARNING, willPatch));
-    passIfUnchanged(
-        before,
+    passIfNothingFound(
         "kube-proxy",
         isEnabled("ENABLE_PROXY")
             ? "no kube-proxy DaemonSet runs on the edges"
@@ -440,7 +435,6 @@ final class PreflightChecks {
         wrong.add(edge);
       }
     }
-    int before = findings.size();
     if (!wrong.isEmpty()) {
       warn(
           "cluster-dns",
@@ -456,11 +450,10 @@ final class PreflightChecks {
               + KubernetesClusterFacts.summarize(unknown),
           fix);
     }
-    passIfUnchanged(before, "cluster-dns", "the pods of all edges use their node's DNS server");
+    passIfNothingFound("cluster-dns", "the pods of all edges use their node's DNS server");
   }
 
   private void checkNodes() {
-    int before = findings.size();
     var offline = nodeNames(PreflightChecks::isOffline);
     for (var node : new TreeSet<>(List.of(plan.connector(), plan.authorityNode()))) {
       if (offline.remove(node)) {
@@ -482,12 +475,11 @@ final class PreflightChecks {
           "the cluster has no edges yet",
           "label each edge " + NodeManifestParser.EDGE + "=");
     }
-    passIfUnchanged(before, "nodes", "all nodes are online");
+    passIfNothingFound("nodes", "all nodes are online");
   }
 
   /** Checks that root access to a connector gives no credentials of the cluster. */
   private void checkProduction() {
-    int before = findings.size();
     var connectors = new TreeSet<>(List.of(plan.connector()));
     values
         .get("cluster.moreConnectors")
@@ -509,7 +501,7 @@ final class PreflightChecks {
             "kubectl taint node %s %s=:NoSchedule".formatted(name, CONNECTOR_TAINT));
       }
     }
-    passIfUnchanged(before, "production", "the connectors are tainted worker nodes");
+    passIfNothingFound("production", "the connectors are tainted worker nodes");
   }
 
   /** A Node without a CNI plugin reports Ready=False, so only Unknown means offline. */
@@ -524,8 +516,8 @@ final class PreflightChecks {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private void passIfUnchanged(int before, String check, String message) {
-    if (findings.size() == before) {
+  private void passIfNothingFound(String check, String message) {
+    if (findings.stream().map(PreflightFinding::check).noneMatch(check::equals)) {
       pass(check, message);
     }
   }

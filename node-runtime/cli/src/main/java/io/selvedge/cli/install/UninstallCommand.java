@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentAssembler;
@@ -173,9 +172,8 @@ public final class UninstallCommand extends CliCommand {
       remains.add(
           "any node affinity that keeps the CNI plugin or kube-proxy off the edges; the edges need"
               + " a CNI plugin again");
-      CommandResultPrinter.print(out(), "uninstalled Selvedge; the following remains:", remains);
+      return done("uninstalled Selvedge; the following remains:", remains);
     }
-    return ExitCode.DONE.code();
   }
 
   /** Returns the cleanup DaemonSet, or a missing node if it is absent or stays suspended. */

@@ -3,7 +3,6 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CliCommand;
-import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.node.install.HostInstaller;
@@ -83,21 +82,16 @@ final class NodeInstallCommand extends CliCommand {
                   + " stop working%n",
               String.join(", ", replaced));
     }
-    var done = "installed under %s: the node agent will start at each boot".formatted(root);
+    var result = "installed under %s: the node agent will start at each boot".formatted(root);
     if (root.equals(LOCAL_ROOT)) {
-      CommandResultPrinter.print(
-          out(),
-          done,
+      return done(
+          result,
           "to start it now: systemctl daemon-reload && systemctl start selvedge-filter"
               + " selvedge",
           "to check its status: systemctl status selvedge");
-    } else {
-      CommandResultPrinter.print(
-          out(),
-          done,
-          "the directory %s must also exist on the target host".formatted(program.dist()));
     }
-    return 0;
+    return done(
+        result, "the directory %s must also exist on the target host".formatted(program.dist()));
   }
 
   private Path underRoot(Path absolute) {
