@@ -6,6 +6,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,6 +30,11 @@ public final class Bytes implements Comparable<Bytes> {
 
   public static Bytes ofHex(String hex) {
     return new Bytes(HexFormat.of().parseHex(hex));
+  }
+
+  /** Returns the UTF-8 encoding of a text. */
+  public static Bytes utf8(String text) {
+    return of(text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Encodes each number as eight big-endian bytes and concatenates them. */

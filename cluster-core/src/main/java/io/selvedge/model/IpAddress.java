@@ -26,7 +26,7 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamil
   /** Parses an IP address literal. Host names are rejected, never resolved. */
   public static IpAddress parse(String literal) {
     try {
-      return new IpAddress(Bytes.of(InetAddress.ofLiteral(literal).getAddress()));
+      return of(InetAddress.ofLiteral(literal));
     } catch (IllegalArgumentException notAnAddress) {
       throw new IllegalArgumentException("'" + literal + "' is not an IP address");
     }
@@ -34,6 +34,10 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamil
 
   public static IpAddress of(byte[] bytes) {
     return new IpAddress(Bytes.of(bytes));
+  }
+
+  public static IpAddress of(InetAddress address) {
+    return of(address.getAddress());
   }
 
   /** Returns the address as an unsigned number. */

@@ -370,11 +370,7 @@ final class ClusterSetHostResources {
     if (node.isEdge() && node.name().equals(ClusterSetAdmission.CLOUD_MEMBER)) {
       return List.of();
     }
-    var member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
-    return home.admission().communities().entrySet().stream()
-        .filter(community -> community.getValue().contains(member))
-        .map(Map.Entry::getKey)
-        .toList();
+    return RemoteClusterPathPlanner.communities(node, home);
   }
 
   private void add(IpResource resource, PlanReason reason) {

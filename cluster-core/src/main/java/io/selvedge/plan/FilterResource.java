@@ -9,6 +9,7 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Texts;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A resource that Selvedge manages in its own nftables table. */
@@ -138,7 +138,7 @@ public sealed interface FilterResource extends HostResource {
           + (asymmetric ? " one-way" : "")
           + (overlay ? " overlay" : "")
           + (translation == null ? "" : " " + translation)
-          + protectedCidrs.stream().map(prefix -> " " + prefix).collect(Collectors.joining())
+          + Texts.join("", protectedCidrs, prefix -> " " + prefix)
           + (limitsTcpRate() ? " unlimited " + rateLimitExempt : "");
     }
   }

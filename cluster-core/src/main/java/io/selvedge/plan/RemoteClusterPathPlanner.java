@@ -154,7 +154,7 @@ final class RemoteClusterPathPlanner {
   }
 
   /** Returns the shared Communities that include the pods of one of this cluster's nodes. */
-  private static List<String> communities(NodeGrant node, TrustedMemberCluster home) {
+  static List<String> communities(NodeGrant node, TrustedMemberCluster home) {
     var member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
     return home.admission().communities().entrySet().stream()
         .filter(community -> community.getValue().contains(member))

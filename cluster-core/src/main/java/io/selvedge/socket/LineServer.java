@@ -246,7 +246,8 @@ public final class LineServer implements AutoCloseable {
     return line.toByteArray();
   }
 
-  private static boolean isHttp(String line) {
+  /** Returns whether a line is the first line of an HTTP request. */
+  public static boolean isHttp(String line) {
     return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
   }
 

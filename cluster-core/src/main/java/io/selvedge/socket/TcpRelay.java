@@ -54,7 +54,7 @@ public final class TcpRelay implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         var client = listener.accept();
-        var address = IpAddress.of(client.getInetAddress().getAddress());
+        var address = IpAddress.of(client.getInetAddress());
         var source = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
         if (clients.size() >= MAX_CONNECTIONS
             || Collections.frequency(clients.values(), source) >= MAX_PER_SOURCE) {

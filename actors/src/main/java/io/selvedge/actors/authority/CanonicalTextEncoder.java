@@ -5,7 +5,6 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.Sha256;
 import java.lang.reflect.RecordComponent;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -35,7 +34,7 @@ final class CanonicalTextEncoder {
   private CanonicalTextEncoder() {}
 
   static String digest(Record value) {
-    return Sha256.of(Bytes.of(of(value).getBytes(StandardCharsets.UTF_8))).hex();
+    return Sha256.of(Bytes.utf8(of(value))).hex();
   }
 
   static String of(@Nullable Object value) {

@@ -22,7 +22,6 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Creates the business logic of any entity of one fabric from the entity's id.
@@ -30,8 +29,7 @@ import java.nio.charset.StandardCharsets;
  * @param signer signs with the authority's record key
  */
 public record EntityFactory(String cluster, Signer signer) {
-  private static final Bytes HMAC_KEY_LABEL =
-      Bytes.of("selvedge: messages between entities".getBytes(StandardCharsets.UTF_8));
+  private static final Bytes HMAC_KEY_LABEL = Bytes.utf8("selvedge: messages between entities");
 
   /**
    * Derives the HMAC key for messages between entities. Only a holder of the authority's private

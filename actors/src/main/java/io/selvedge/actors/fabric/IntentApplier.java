@@ -19,7 +19,6 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -204,7 +203,6 @@ final class IntentApplier {
    * unpredictable without those bytes.
    */
   private Bytes deriveBytes(String purpose) {
-    return Sha256.of(
-        Bytes.of((command.randomBytes().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
+    return Sha256.of(Bytes.utf8(command.randomBytes().hex() + purpose));
   }
 }

@@ -64,13 +64,15 @@ final class JournalImporter implements AutoCloseable {
   private void put(BackupRow row) throws SQLException {
     switch (row) {
       case Event put -> {
-        event.setLong(1, ++ordering);
-        event.setString(2, put.entity());
-        event.setLong(3, put.number());
-        event.setBoolean(4, put.deleted());
-        event.setString(5, put.writer());
-        event.setLong(6, put.writtenAt());
-        event.setString(7, put.adapter());
+        Sql.bind(
+            event,
+            ++ordering,
+            put.entity(),
+            put.number(),
+            put.deleted(),
+            put.writer(),
+            put.writtenAt(),
+            put.adapter());
         set(event, 8, put.content());
         set(event, 11, put.meta());
         event.addBatch();

@@ -86,7 +86,7 @@ final class DnsClientAccessControl {
       var node = nodes.apply(client.address());
       return node == null ? null : new Client(node, true);
     }
-    return admitted.stream().anyMatch(each -> each.contains(client.address())) ? client : null;
+    return client.address().isWithin(admitted) ? client : null;
   }
 
   /**

@@ -11,12 +11,12 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.dryrun.DryRunResult;
 import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.PolicyDiff;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,7 +70,7 @@ final class DiffCommand extends CliCommand {
 
     var proposal = ProposedManifestChange.preview(manifests.location(), pathArgument.get(), delete);
     var forecast = proposal.forecast();
-    var notes = proposal.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
+    var notes = Texts.join("", proposal.notes(), "! %s\n"::formatted);
     if (only != null && !proposal.hasNode(only)) {
       throw new CommandException(
           ExitCode.NOT_FOUND,

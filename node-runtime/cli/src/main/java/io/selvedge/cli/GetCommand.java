@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -216,8 +215,7 @@ final class GetCommand extends CliCommand {
     return switch (format) {
       case text -> tables.get();
       case wide -> Terminal.formatWide(tables);
-      case name ->
-          objects.stream().map(each -> each.reference() + "\n").collect(Collectors.joining());
+      case name -> Texts.join("", objects, each -> each.reference() + "\n");
       case json -> Json.pretty(output.get());
       case jsonpath -> {
         // As with kubectl, the fields of a single named object need no ".items[0]".
@@ -227,7 +225,7 @@ final class GetCommand extends CliCommand {
         }
         yield jsonPath.format(document);
       }
-      case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
+      case yaml -> Texts.join("", objects, GetCommand::yaml);
     };
   }
 

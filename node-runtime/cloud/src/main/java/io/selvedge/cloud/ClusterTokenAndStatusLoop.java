@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,10 +114,7 @@ record ClusterTokenAndStatusLoop(
       Collection<ClusterSetInventoryEntry> clusters, String secret, String tokenError) {
     var joined = new TreeMap<String, MemberClusterConditions.Condition>();
     var ready = new TreeMap<String, MemberClusterConditions.Condition>();
-    var hostNote =
-        clusters.stream()
-            .map(ClusterSetInventoryEntry::unreachableHostNote)
-            .collect(Collectors.joining());
+    var hostNote = Texts.join("", clusters, ClusterSetInventoryEntry::unreachableHostNote);
     for (var cluster : clusters) {
       if (!cluster.isSelf()) {
         var condition = joined(cluster, tokenError, cluster.addressNote());

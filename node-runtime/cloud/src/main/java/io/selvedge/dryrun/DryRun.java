@@ -11,7 +11,6 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.record.Sha256;
-import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -68,7 +67,7 @@ public final class DryRun {
    * authority does not grant the same key twice.
    */
   private static NodeKeys placeholderKeys(String node) {
-    var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
+    var digest = Sha256.of(Bytes.utf8(node));
     return new NodeKeys(new RecordPublicKey(digest), new IkeKey(digest));
   }
 }

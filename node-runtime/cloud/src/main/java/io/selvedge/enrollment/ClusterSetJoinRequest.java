@@ -19,7 +19,6 @@ import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.MalformedRecordException;
-import java.nio.charset.StandardCharsets;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -141,7 +140,7 @@ record ClusterSetJoinRequest(
 
   private Bytes signingInput(String host, RecordPublicKey hostRoot) {
     var fields = signedFields().with("host", host).with("host-root", hostRoot.bytes());
-    return Bytes.of(("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
+    return Bytes.utf8("selvedge cluster join 1\0" + fields.text());
   }
 
   private NameValueLines signedFields() {

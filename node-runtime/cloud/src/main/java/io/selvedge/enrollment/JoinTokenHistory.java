@@ -6,6 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The history of the tokens that hosts used to join under one node name. It contains no secrets.
@@ -63,8 +63,7 @@ record JoinTokenHistory(String node, List<TokenUse> uses) {
   }
 
   void write(AuthorityDirectory authority) throws IOException {
-    AtomicFile.write(
-        file(authority, node), uses.stream().map(TokenUse::line).collect(Collectors.joining()));
+    AtomicFile.write(file(authority, node), Texts.join("", uses, TokenUse::line));
   }
 
   /**

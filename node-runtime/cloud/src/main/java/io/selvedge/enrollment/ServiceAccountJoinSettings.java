@@ -51,7 +51,7 @@ public record ServiceAccountJoinSettings(
         directories.cluster().access(),
         NodeSettings.port(config, "authority.tokens.port"),
         account,
-        privateAddress == null ? null : IpAddress.of(privateAddress.getAddress()));
+        privateAddress == null ? null : IpAddress.of(privateAddress));
   }
 
   /**

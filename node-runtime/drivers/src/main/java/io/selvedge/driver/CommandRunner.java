@@ -33,6 +33,9 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
 
   private static final String NAMESPACE_OPTION = "--net=";
 
+  /** Runs commands in the network namespace of this process. */
+  public static final CommandRunner HOST = new CommandRunner(List.of());
+
   public CommandRunner {
     prefix = List.copyOf(prefix);
   }

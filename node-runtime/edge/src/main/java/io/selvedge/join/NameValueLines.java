@@ -5,12 +5,12 @@ package io.selvedge.join;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * A set of {@code name=value} lines, the text format of invitations and of join requests and
@@ -45,9 +45,8 @@ public record NameValueLines(SortedMap<String, String> byName) {
   }
 
   public String text() {
-    return byName.entrySet().stream()
-        .map(field -> field.getKey() + "=" + field.getValue() + "\n")
-        .collect(Collectors.joining());
+    return Texts.join(
+        "", byName.entrySet(), field -> field.getKey() + "=" + field.getValue() + "\n");
   }
 
   public boolean has(String name) {

@@ -10,7 +10,6 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -37,7 +36,7 @@ public record ServiceAccountTokenJoin(JoinServerInfo endpoint, Path tokenFile, P
     var uid = claim(token, "uid");
     var name = claim(token, "name");
     if (Files.notExists(directory) || isForDeletedNode(name, uid)) {
-      var secret = Bytes.of(token.getBytes(StandardCharsets.UTF_8));
+      var secret = Bytes.utf8(token);
       var joining =
           new InvitationJoin(endpoint.invitationFor(name, Instant.MAX, secret), sibling("next"));
       joining.join(JoinClient.BY_TOKEN, joining.prepare(UID_FILE, uid));

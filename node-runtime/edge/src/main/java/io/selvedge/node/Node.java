@@ -338,7 +338,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
   /** Returns the response to one request line on the node's socket. */
   static String answer(
       String line, NodeStatusBuilder status, MetricsServer http, AkkaClusterStarter cluster) {
-    if (MetricsServer.isRequest(line)) {
+    if (LineServer.isHttp(line)) {
       return http.answer(line);
     }
     var request = line.strip();

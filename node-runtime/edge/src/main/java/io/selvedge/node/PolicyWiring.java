@@ -16,7 +16,6 @@ import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /** Provides the host's drivers for network policies. */
@@ -26,7 +25,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
 
   @Override
   public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
-    var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
+    var table = new NftPolicyTable(CommandRunner.HOST, settings.dataDir());
     kernel.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched));
     // The probe pod is attached whenever the bridge is created, and a new bridge needs its
     // netfilter settings.
@@ -42,7 +41,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
   @Override
   public PodAttachmentSource openAttachments() throws IOException {
     return new HostPodAttachmentSource(
-        new CommandRunner(List.of()),
+        CommandRunner.HOST,
         settings.cniIpamDir(),
         settings.services().cniResults(),
         ProbePodNamespace.VETH_NAME);

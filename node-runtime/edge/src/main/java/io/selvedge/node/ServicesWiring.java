@@ -16,7 +16,6 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
-import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -48,7 +47,7 @@ final class ServicesWiring {
         new ServicesActor.Dependencies(
             serviceSettings.enabled(),
             touched -> {
-              var table = new NftServiceTable(new CommandRunner(List.of()));
+              var table = new NftServiceTable(CommandRunner.HOST);
               kernel.onTableChange(
                   NftTableName.SERVICES.shortName(),
                   sender -> {

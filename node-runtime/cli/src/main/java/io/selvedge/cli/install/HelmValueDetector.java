@@ -320,7 +320,7 @@ final class HelmValueDetector {
         IntStream.iterate(245, octet -> octet > 128, octet -> octet - 1)
             .mapToObj(
                 octet -> family.isEmpty() ? "10." + octet + ".0.0/16" : "fd10:" + octet + "::/104")
-            .filter(cidr -> used.stream().noneMatch(Cidr.parse(cidr)::overlaps))
+            .filter(cidr -> !Cidr.parse(cidr).overlapsAny(used))
             .findFirst()
             .ifPresentOrElse(
                 cidr ->

@@ -8,7 +8,6 @@ import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +49,7 @@ public record AuthoritySecrets(List<Path> files) {
     for (var file : includesCa() ? files : files.subList(0, 1)) {
       text.append(text(file)).append('\n');
     }
-    return Bytes.of(text.toString().getBytes(StandardCharsets.UTF_8));
+    return Bytes.utf8(text.toString());
   }
 
   /**

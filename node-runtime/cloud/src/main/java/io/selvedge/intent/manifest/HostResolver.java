@@ -34,7 +34,7 @@ public interface HostResolver {
     return host -> {
       var addresses = new ArrayList<IpAddress>();
       for (var address : InetAddress.getAllByName(host)) {
-        addresses.add(IpAddress.of(address.getAddress()));
+        addresses.add(IpAddress.of(address));
       }
       return addresses;
     };

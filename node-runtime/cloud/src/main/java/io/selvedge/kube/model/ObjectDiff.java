@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.Sha256;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -71,9 +70,7 @@ final class ObjectDiff {
   }
 
   static String digest(String text) {
-    return Sha256.of(Bytes.of(text.getBytes(StandardCharsets.UTF_8)))
-        .hex()
-        .substring(0, HASH_LENGTH);
+    return Sha256.of(Bytes.utf8(text)).hex().substring(0, HASH_LENGTH);
   }
 
   /**

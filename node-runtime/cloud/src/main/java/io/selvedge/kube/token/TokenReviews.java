@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.token;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.api.model.authentication.TokenReviewBuilder;
 import io.fabric8.kubernetes.api.model.authentication.TokenReviewStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -40,7 +38,6 @@ public final class TokenReviews
         AutoCloseable {
   private final FailureReporter failure =
       new FailureReporter("token-reviews", "check that this node reaches the API server");
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
 
   /** The maximum time that a request waits for earlier requests to finish. */
@@ -118,7 +115,7 @@ public final class TokenReviews
    */
   private static Instant issuedAt(String token) throws IOException {
     var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
-    return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
+    return Instant.ofEpochSecond(KubeApiClient.JSON.readTree(claims).path("iat").asLong());
   }
 
   private static String extra(TokenReviewStatus status, String name) throws JoinRejectedException {

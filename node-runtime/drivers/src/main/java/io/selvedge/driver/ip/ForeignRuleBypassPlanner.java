@@ -106,7 +106,7 @@ record ForeignRuleBypassPlanner(List<IpObject> rules, boolean v6) {
   }
 
   private boolean mayMatch(IpObject rule, Set<Cidr> prefixes) {
-    return !rule.has("dst") || rule.has("not") || prefixes.stream().anyMatch(to(rule)::overlaps);
+    return !rule.has("dst") || rule.has("not") || to(rule).overlapsAny(prefixes);
   }
 
   private List<Jump> current() {

@@ -13,7 +13,6 @@ import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.PathExplanation;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Formats the checks of the path between two pods for {@code selvedge why-not}. */
 final class PathCheckFormatter {
@@ -106,7 +105,7 @@ final class PathCheckFormatter {
   }
 
   private static String selections(ExplainReply answer) {
-    return answer.selections().stream().map("  - %s\n"::formatted).collect(Collectors.joining());
+    return Texts.join("", answer.selections(), "  - %s\n"::formatted);
   }
 
   private static String table(List<CheckResult> links) {

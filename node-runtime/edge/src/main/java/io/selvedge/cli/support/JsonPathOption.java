@@ -3,6 +3,7 @@
 package io.selvedge.cli.support;
 
 import io.selvedge.json.Json;
+import io.selvedge.model.Texts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +84,7 @@ public final class JsonPathOption {
             values.apply(value).map(JsonPathOption::text).collect(Collectors.joining(" ")));
       }
     }
-    return value -> parts.stream().map(part -> part.apply(value)).collect(Collectors.joining());
+    return value -> Texts.join("", parts, part -> part.apply(value));
   }
 
   private static Function<Object, Stream<Object>> path(String text) {

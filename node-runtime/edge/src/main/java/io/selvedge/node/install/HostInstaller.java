@@ -79,7 +79,7 @@ public final class HostInstaller {
    * @throws IOException if something cannot be removed; the call can safely be repeated
    */
   public static void remove(NodeSettings settings) throws IOException {
-    var host = new CommandRunner(List.of());
+    var host = CommandRunner.HOST;
     var data = settings.dataDir();
     for (var daemon : CharonSettings.all(data, settings.charon())) {
       new CharonSupervisor(daemon, EspBackend.AUTO).remove();

@@ -75,7 +75,7 @@ final class CloudPodMetricsListener implements Runnable {
 
   private boolean accepts(InetAddress client) {
     var state = statusRegistry.viewAndPlan();
-    return state != null && isCloudPod(state.view(), IpAddress.of(client.getAddress()));
+    return state != null && isCloudPod(state.view(), IpAddress.of(client));
   }
 
   private static boolean isCloudPod(View view, IpAddress client) {

@@ -79,11 +79,6 @@ public final class MetricsServer implements AutoCloseable {
             .start(new CloudPodMetricsListener(statusRegistry, port, handler));
   }
 
-  /** Returns whether a line is an HTTP request line. */
-  public static boolean isRequest(String line) {
-    return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
-  }
-
   /** Returns the complete HTTP response to a request line. */
   public String answer(String line) {
     var message = line.split(" ", -1);

@@ -52,7 +52,7 @@ final class NatTraversalSocket implements Closeable {
         "stun-client",
         StunMessage.SIZE_MAX,
         (from, answer) -> {
-          var server = IpAddress.of(from.getAddress().getAddress());
+          var server = IpAddress.of(from.getAddress());
           var id = pending.get(server);
           var result = id == null ? null : StunMessage.read(answer.toArray(), id.toArray(), server);
           if (result != null) {

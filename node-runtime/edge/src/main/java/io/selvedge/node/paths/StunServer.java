@@ -71,7 +71,7 @@ final class StunServer implements AutoCloseable {
   private void serve(DatagramChannel channel, InetSocketAddress from, Bytes request) {
     var response = StunMessage.response(request.toArray(), from);
     try {
-      if (response != null && clients.containsKey(IpAddress.of(from.getAddress().getAddress()))) {
+      if (response != null && clients.containsKey(IpAddress.of(from.getAddress()))) {
         channel.send(response, from);
       }
     } catch (IOException failed) {

@@ -73,7 +73,7 @@ final class TcpEncapServer implements Closeable {
   }
 
   private synchronized void admit(Socket socket) {
-    var address = IpAddress.of(socket.getInetAddress().getAddress());
+    var address = IpAddress.of(socket.getInetAddress());
     var origin = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
     var same =
         unauthenticated.entrySet().stream()

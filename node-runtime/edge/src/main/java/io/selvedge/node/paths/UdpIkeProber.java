@@ -142,7 +142,7 @@ public final class UdpIkeProber implements IkeProber {
     if (endpoint != null
         && (message.get(marker + FLAGS_OFFSET) & FLAG_RESPONSE) != 0
         && endpoint.port() == from.getPort()
-        && endpoint.address().equals(IpAddress.of(from.getAddress().getAddress()))) {
+        && endpoint.address().equals(IpAddress.of(from.getAddress()))) {
       pending.remove(message.getLong(marker));
       onReply.accept(endpoint);
     }

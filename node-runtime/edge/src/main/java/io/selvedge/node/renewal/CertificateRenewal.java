@@ -9,7 +9,6 @@ import io.selvedge.pki.Certificates;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
-import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
@@ -95,6 +94,6 @@ public record CertificateRenewal(X509Certificate certificate, List<X509Certifica
   }
 
   private static Bytes bytes(String text) {
-    return Bytes.of(text.getBytes(StandardCharsets.UTF_8));
+    return Bytes.utf8(text);
   }
 }

@@ -110,8 +110,7 @@ public final class GossipSocket implements DatagramTransport {
           opened,
           name,
           SignedEnvelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
-          (from, datagram) ->
-              received.accept(IpAddress.of(from.getAddress().getAddress()), datagram));
+          (from, datagram) -> received.accept(IpAddress.of(from.getAddress()), datagram));
       channel = opened;
       problems.clear(name);
       return true;

@@ -85,7 +85,7 @@ public final class UnderlayAddressReader {
     var prefixes = onLink(routes, managedDevices);
     for (var device : devices()) {
       for (var each : device.getInterfaceAddresses()) {
-        var address = IpAddress.of(each.getAddress().getAddress());
+        var address = IpAddress.of(each.getAddress());
         int length = each.getNetworkPrefixLength();
         if (address.isRoutable() && length < address.bits()) {
           prefixes.add(Cidr.of(address, length));
@@ -124,7 +124,7 @@ public final class UnderlayAddressReader {
         var router = route.router();
         device
             .inetAddresses()
-            .map(inet -> IpAddress.of(inet.getAddress()))
+            .map(IpAddress::of)
             .filter(address ->
                 address.isV6() == route.to().isV6()
                     && address.isRoutable()
@@ -246,7 +246,7 @@ public final class UnderlayAddressReader {
   List<IpAddress> addresses() throws SocketException {
     return devices().stream()
         .flatMap(NetworkInterface::inetAddresses)
-        .map(inet -> IpAddress.of(inet.getAddress()))
+        .map(IpAddress::of)
         .distinct()
         .sorted()
         .toList();

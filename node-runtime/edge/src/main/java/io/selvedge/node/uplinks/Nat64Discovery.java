@@ -35,9 +35,7 @@ final class Nat64Discovery {
   private void lookUp() {
     try {
       var answers =
-          Stream.of(InetAddress.getAllByName("ipv4only.arpa"))
-              .map(each -> IpAddress.of(each.getAddress()))
-              .toList();
+          Stream.of(InetAddress.getAllByName("ipv4only.arpa")).map(IpAddress::of).toList();
       found = Nat64.of(answers).orElse(null);
     } catch (UnknownHostException unresolved) {
       // The previous result remains in use.
