@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -68,8 +67,8 @@ final class AuthorityClient implements FabricQueryClient {
       return overHttps(api, enrollmentDir, uri.toString());
     }
     if (api != null || enrollmentDir != null) {
-      throw new CommandException(
-          ExitCode.USAGE, "--api and --enrollment must be used together; add the missing option");
+      throw CommandException.usage(
+          "--api and --enrollment must be used together; add the missing option");
     }
     boolean concernsOneNode = Set.of("/v1/service", "/v1/resolve").contains(uri.path());
     return NodeSocketClient.line(socket(concernsOneNode ? uri.text("from") : null), "GET " + uri);
@@ -92,8 +91,8 @@ final class AuthorityClient implements FabricQueryClient {
   private static Map<?, ?> overHttps(URI api, Path enrollmentDir, String target)
       throws IOException {
     if (!"https".equals(api.getScheme())) {
-      throw new CommandException(
-          ExitCode.USAGE, "invalid --api URL %s: the API supports only https".formatted(api));
+      throw CommandException.usage(
+          "invalid --api URL %s: the API supports only https".formatted(api));
     }
     var request = HttpRequest.newBuilder(api.resolve(target)).timeout(TIMEOUT).build();
     try (var client =

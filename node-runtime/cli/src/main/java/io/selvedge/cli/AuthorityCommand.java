@@ -8,7 +8,6 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -123,8 +122,7 @@ final class AuthorityCommand extends CommandGroup {
     var location = options.location();
     var directories = location.directories();
     if (directories == null) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "this node has no authority directory; run this command on the"
               + " cloud node that reads the manifests");
     }

@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -85,8 +84,7 @@ final class CloudNodeOptions {
     var reachable =
         hosts.isEmpty() ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent()) : hosts;
     if (reachable.isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("node %s has no public address in the manifests; use --address to specify where %s can"
                   + " reach it")
               .formatted(node.name(), invitee));

@@ -4,7 +4,6 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -32,8 +31,7 @@ abstract class ClusterSetChangeSubcommand extends ClusterSetSubcommand {
     if (host == null
         || dryRun.isSet()
         || !new ClusterSetJoiner(enrollment, InstantSource.system()).leave()) {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "%s is not a member of another cluster's cluster set; on a host, remove each member with 'selvedge cluster remove NAME'"
               .formatted(self));
     }

@@ -7,7 +7,6 @@ import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetTokenManager;
@@ -90,8 +89,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         () ->
             Stream.ofNullable(inventory(location, enrollment).get(name))
                 .noneMatch(ClusterSetInventoryEntry::isConnected))) {
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
               .formatted(name, name));
     }
@@ -131,8 +129,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
         };
     if (location.directories().cluster() != null) {
       if (!await(declared)) {
-        throw new CommandException(
-            ExitCode.NOT_FOUND,
+        throw CommandException.notFound(
             "Kubernetes has no valid Cluster named %s%s; create it with kubectl, or run 'kubectl selvedge cluster invite %s%s'"
                 .formatted(
                     name,
@@ -149,14 +146,12 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
       boolean exists = enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
       // Only a file that this command has written is changed.
       if (exists && !(Files.exists(path) && Files.readString(path).equals(empty))) {
-        throw new CommandException(
-            ExitCode.REFUSED,
+        throw CommandException.refused(
             "Cluster %s is declared without %s; set that field to true in its manifest, then run the command again"
                 .formatted(name, AddressTranslation.FIELD));
       }
       if (!exists && Files.exists(path)) {
-        throw new CommandException(
-            ExitCode.REFUSED,
+        throw CommandException.refused(
             "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors"
                 .formatted(file, name));
       }

@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.NodeEnrollment;
 import java.io.IOException;
@@ -59,8 +58,7 @@ final class ClusterSetReleaseCommand extends ClusterSetChangeSubcommand {
           enrollment,
           state -> {
             if (current.containsAll(state.hostedCidrs())) {
-              throw new CommandException(
-                  ExitCode.NOT_FOUND,
+              throw CommandException.notFound(
                   "%s has given up no pod CIDRs as a host; on a cluster that has left, omit the name"
                       .formatted(self));
             }
@@ -76,14 +74,12 @@ final class ClusterSetReleaseCommand extends ClusterSetChangeSubcommand {
               state -> {
                 var member = state.members().get(cluster);
                 if (member == null) {
-                  throw new CommandException(
-                      ExitCode.NOT_FOUND,
+                  throw CommandException.notFound(
                       "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
                           .formatted(cluster));
                 }
                 if (!member.removed() && member.retainedCidrs().isEmpty()) {
-                  throw new CommandException(
-                      ExitCode.REFUSED,
+                  throw CommandException.refused(
                       "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
                           .formatted(cluster, cluster));
                 }
@@ -100,8 +96,7 @@ final class ClusterSetReleaseCommand extends ClusterSetChangeSubcommand {
     var state = store.read().state();
     var host = state.host();
     if (host == null || (!host.left() && state.retainedCidrs().isEmpty())) {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "%s retains no CIDRs of a cluster set that it has left; on a host, specify the name of a removed cluster"
               .formatted(self));
     }

@@ -4,7 +4,6 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.ClusterSetTokenManager;
@@ -41,8 +40,7 @@ final class ClusterSetRemoveCommand extends ClusterSetChangeSubcommand {
     if (name.equals(self) || (host != null && name.equals(host.name()))) {
       leave(enrollment);
     } else if (host != null) {
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           "only the host can remove another cluster; run this command on " + host.name());
     } else if (dryRun.isSet() && isRemovable(inventory(location, enrollment).get(name))) {
       preview("would end the membership of cluster %s and cancel its token".formatted(name));
@@ -56,8 +54,7 @@ final class ClusterSetRemoveCommand extends ClusterSetChangeSubcommand {
           "to delete its Cluster object, remove its members from all Communities, then run: %s delete cluster/%s"
               .formatted(location.directories().cluster() == null ? "selvedge" : "kubectl", name));
     } else {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "cluster %s is neither a member nor invited; run 'selvedge cluster list' to list the clusters"
               .formatted(name));
     }

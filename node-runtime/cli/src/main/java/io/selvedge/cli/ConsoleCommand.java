@@ -63,8 +63,8 @@ final class ConsoleCommand extends CliCommand {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (port != null && (port < 1 || port > MAX_PORT)) {
-      throw new CommandException(
-          ExitCode.USAGE, "invalid --port %d: must be from 1 to %d".formatted(port, MAX_PORT));
+      throw CommandException.usage(
+          "invalid --port %d: must be from 1 to %d".formatted(port, MAX_PORT));
     }
     var given = spec.commandLine().getParseResult();
     boolean selectsNode =
@@ -170,8 +170,7 @@ final class ConsoleCommand extends CliCommand {
       throws IOException {
     var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
     if (answer.exitCode() != 0) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "failed to get a link from pod %s: %s".formatted(pod.name(), answer.err().strip()));
     }
     return Json.read(answer.out(), ConsoleLink.class);
@@ -215,8 +214,7 @@ final class ConsoleCommand extends CliCommand {
   private static String path(ConsoleLink link) {
     // Any other text, such as "@example.org/", could make the link refer to another host.
     if (!link.path().matches("/login\\?token=[\\w-]+")) {
-      throw new CommandException(
-          ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
+      throw CommandException.failed("the node returned an invalid link; run 'selvedge doctor'");
     }
     return link.path();
   }

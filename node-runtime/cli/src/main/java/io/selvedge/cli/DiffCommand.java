@@ -72,8 +72,7 @@ final class DiffCommand extends CliCommand {
     var forecast = proposal.forecast();
     var notes = Texts.join("", proposal.notes(), "! %s\n"::formatted);
     if (only != null && !proposal.hasNode(only)) {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "node '%s' not found; to list the nodes, run: selvedge get node".formatted(only));
     }
     var plans = new TreeMap<>(forecast.resourceChanges());

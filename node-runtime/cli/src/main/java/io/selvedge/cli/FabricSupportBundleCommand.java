@@ -140,8 +140,7 @@ final class FabricSupportBundleCommand extends CliCommand {
     if (node != null) {
       var file = configs.get(node);
       if (file == null) {
-        throw new CommandException(
-            ExitCode.NOT_FOUND,
+        throw CommandException.notFound(
             "the lab has no node named %s; to list the nodes, run 'selvedge get nodes'"
                 .formatted(node));
       }

@@ -123,8 +123,7 @@ final class HistoryCommand extends CliCommand {
     var timeParser = TimeParser.fromNow();
     var query = new LinkedHashMap<String, String>();
     if (Objects.toString(namespace.name(), "").matches("\\d+")) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "-n selects a namespace; to limit the events, use --limit " + namespace.name());
     }
     if (!names.isEmpty()) {

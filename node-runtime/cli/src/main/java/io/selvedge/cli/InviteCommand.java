@@ -89,7 +89,7 @@ final class InviteCommand extends CliCommand {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (names.isEmpty() && !tokens) {
-      throw new CommandException(ExitCode.USAGE, "specify the nodes to invite, or --tokens");
+      throw CommandException.usage("specify the nodes to invite, or --tokens");
     }
     var settings = node.settings();
     var enrollment = node.enrollment();
@@ -137,8 +137,7 @@ final class InviteCommand extends CliCommand {
     var tokenSettings =
         ServiceAccountJoinSettings.of(settings, AuthoritySettings.of(settings).directories());
     if (tokenSettings == null) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "token enrollment is disabled on this node; set"
               + " selvedge.node.authority.tokens.accepted = on and restart the"
               + " node");

@@ -71,7 +71,7 @@ final class KubernetesCommandRouter {
     if (command.userObject() instanceof AbstractRolloutCommand
         && given.words().stream().noneMatch(word -> word.matches("-h|--help"))) {
       return CommandFailure.print(
-          new CommandException(ExitCode.USAGE, LocalAuthorityPaths.USE_KUBECTL), root.getErr());
+          CommandException.usage(LocalAuthorityPaths.USE_KUBECTL), root.getErr());
     }
     var local = root.getExecutionStrategy();
     root.setExecutionStrategy(call -> {
@@ -111,13 +111,12 @@ final class KubernetesCommandRouter {
       if (parsed.hasMatchedOption(option)
           && !NodeSettings.DEFAULT_FILE.equals(parsed.matchedOption(option).getValue())) {
         if (!given.cluster().arguments().isEmpty()) {
-          throw new CommandException(
-              ExitCode.USAGE,
+          throw CommandException.usage(
               "%s and %s select different targets; use only one of them"
                   .formatted(option, given.cluster().arguments().getFirst()));
         }
         if (node != null && command.findOption("--node") == null) {
-          throw new CommandException(ExitCode.USAGE, "--node cannot be used with " + option);
+          throw CommandException.usage("--node cannot be used with " + option);
         }
         return local.execute(call);
       }
@@ -128,8 +127,7 @@ final class KubernetesCommandRouter {
       return local.execute(call);
     }
     if (name.matches(node == null ? "join|node( .*)?" : "node")) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "the command '%s' changes a host; run it on that host as root, without kubectl, --kubeconfig or --context"
               .formatted(name));
     }

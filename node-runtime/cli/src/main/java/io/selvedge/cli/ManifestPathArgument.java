@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -27,8 +26,7 @@ final class ManifestPathArgument {
 
   @Nullable Path get() {
     if (path != null && file != null) {
-      throw new CommandException(
-          ExitCode.USAGE, "specify the path only once, either as an argument or with -f");
+      throw CommandException.usage("specify the path only once, either as an argument or with -f");
     }
     return path == null ? file : path;
   }

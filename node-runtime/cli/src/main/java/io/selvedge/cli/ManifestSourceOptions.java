@@ -4,7 +4,6 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +38,7 @@ final class ManifestSourceOptions {
     }
     return lab.config()
         .orElseThrow(() ->
-            new CommandException(
-                ExitCode.USAGE,
+            CommandException.usage(
                 "cannot find the manifests: %s does not exist; use --config FILE for the cloud node that reads them, --kubeconfig FILE for a cluster%s"
                     .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
   }

@@ -4,7 +4,6 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,8 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
       for (var word : words) {
         var parts = word.split("/", 2);
         if (parts.length == 1) {
-          throw usage("'%s' has no kind: write KIND/NAME, or KIND NAME".formatted(word));
+          throw CommandException.usage(
+              "'%s' has no kind: write KIND/NAME, or KIND NAME".formatted(word));
         }
         selectors.add(of(kind(parts[0]), namespace, parts[1]));
       }
@@ -56,7 +56,7 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
       return new ObjectSelector(kind, null, name);
     }
     if (parts.length == 2 && namespace != null && !namespace.equals(parts[0])) {
-      throw usage(
+      throw CommandException.usage(
           "%s is not in the namespace %s: give the namespace only once".formatted(name, namespace));
     }
     return new ObjectSelector(
@@ -70,7 +70,7 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
       return kind;
     }
     var similar = DidYouMean.suggestions(typed.toLowerCase(Locale.ROOT), ObjectKindNames.all());
-    throw usage(
+    throw CommandException.usage(
         "unknown kind '%s'; %s"
             .formatted(
                 typed,
@@ -78,10 +78,6 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
                     ? "use nodes, sites, tunnels, communities, services, pods,"
                         + " networkpolicies, clusters or fabric"
                     : DidYouMean.question(similar.subList(0, 1))));
-  }
-
-  private static CommandException usage(String message) {
-    return new CommandException(ExitCode.USAGE, message);
   }
 
   /** Returns whether this selector includes the object with the given kind and full name. */
@@ -110,8 +106,7 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
                 .filter(each -> !each.equals(name))
                 .distinct()
                 .toList());
-    return new CommandException(
-        ExitCode.NOT_FOUND,
+    return CommandException.notFound(
         "%s '%s' not found%s; %s"
             .formatted(
                 kind,

@@ -9,7 +9,6 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,8 +93,7 @@ final class RebuildJournalCommand extends CliCommand {
             : rebuilder.createSuccessor(RecordSigningKeyFile.read(rootKey));
     var rebuilt = rebuilder.rebuild(authority == null ? null : RecordPublicKey.ofHex(authority));
     if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("the records may be incomplete: all of them are within the scope of edge"
                   + " %s, and an edge stores only part of the fabric's records, so"
                   + " other nodes may be missing. Add --from with the data-dir of a"
@@ -136,21 +134,18 @@ final class RebuildJournalCommand extends CliCommand {
   private void checkKeys(AuthorityStorage location) throws IOException {
     boolean keyExists = Files.exists(location.key());
     if (newKey && rootKey == null) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--new-key requires --root-key FILE, because the root key must"
               + " authorize the new key");
     }
     if (newKey && keyExists) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("%s already exists; omit --new-key, or move the file away if it"
                   + " is not the authority's key")
               .formatted(location.key()));
     }
     if (!newKey && !keyExists) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("%s is missing; restore the authority's key to that path or, if"
                   + " the key is permanently lost, add --new-key and --root-key"
                   + " FILE")

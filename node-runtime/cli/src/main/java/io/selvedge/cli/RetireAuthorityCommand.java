@@ -9,7 +9,6 @@ import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Texts;
 import java.io.IOException;
@@ -82,8 +81,7 @@ final class RetireAuthorityCommand extends CliCommand {
   private void requireSafeToRetire(AuthorityStorage location, AuthorityKeyRevocation retirement) {
     var orphaned = retirement.orphanedNodes();
     if (orphaned.contains(location.node())) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("cannot retire this authority: it issued the only grant of %s (a grant is a"
                   + " node's admission record), so that node could not start again"
                   + " and the fabric could no longer be managed. First replace the"
@@ -93,8 +91,7 @@ final class RetireAuthorityCommand extends CliCommand {
               .formatted(location.node()));
     }
     if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("cannot retire this authority: %s. Wait until the new authority"
                   + " has published its records, or add --force")
               .formatted(

@@ -88,8 +88,7 @@ final class RevokeCommand extends CliCommand {
     var target = findNode(enrollment, records);
     var name = target.name();
     if (name.equals(node.settings().name())) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("cannot revoke %s: it is this host, which runs the authority."
                   + " First restore a backup of the authority on a replacement host"
                   + " (see docs/how-to/back-up-and-restore.md), then run this command there")
@@ -127,8 +126,7 @@ final class RevokeCommand extends CliCommand {
 
   private void requireOneTarget() {
     if (from == null ? nameOrKey.isEmpty() : !nameOrKey.isEmpty() || prepare != null) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "specify either NODE|KEY, optionally with --prepare FILE, or only --from FILE");
     }
   }
@@ -138,8 +136,7 @@ final class RevokeCommand extends CliCommand {
     var keys = new RegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
     var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
     if (revocation == null) {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "%s has no valid keys; let it join, and then prepare its revocation".formatted(name));
     }
 
@@ -219,8 +216,7 @@ final class RevokeCommand extends CliCommand {
         .or(() -> nodes.stream().filter(each -> each.hasKeyPrefix(hex)).findFirst())
         .map(each -> new Target(each.name(), each.roles()))
         .orElseThrow(() ->
-            new CommandException(
-                ExitCode.NOT_FOUND,
+            CommandException.notFound(
                 ("no node has the name or key prefix '%s'; run"
                         + " 'selvedge get enrollments' to list the nodes")
                     .formatted(nameOrKey)));

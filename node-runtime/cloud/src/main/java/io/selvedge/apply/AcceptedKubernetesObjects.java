@@ -3,7 +3,6 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.IntentSourceReadResult.Snapshot;
@@ -21,8 +20,7 @@ import java.util.TreeSet;
 record AcceptedKubernetesObjects(List<DeclaredObject> objects) {
   AcceptedKubernetesObjects {
     if (objects.isEmpty()) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "the authority has not stored any Kubernetes objects yet; for the cause, run:"
               + " selvedge doctor");
     }

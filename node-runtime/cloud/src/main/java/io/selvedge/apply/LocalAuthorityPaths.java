@@ -7,7 +7,6 @@ import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.FabricSnapshot;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
@@ -41,15 +40,13 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
     var node = NodeSettings.load(config);
     var authority = AuthoritySettings.of(node);
     if (authority.directories() == null) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("%s sets neither intent.folder nor intent.kubernetes; use the"
                   + " configuration of the cloud node that reads the manifests")
               .formatted(config));
     }
     if (Files.notExists(authority.directories().state())) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           ("the authority directory %s is missing; see"
                   + " docs/how-to/back-up-and-restore.md to restore it")
               .formatted(authority.directories().state()));
@@ -59,7 +56,7 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
 
   public ManifestDirectoryReader manifests() {
     if (directories.cluster() != null) {
-      throw new CommandException(ExitCode.USAGE, USE_KUBECTL);
+      throw CommandException.usage(USE_KUBECTL);
     }
     return new ManifestDirectoryReader(directories.intent());
   }

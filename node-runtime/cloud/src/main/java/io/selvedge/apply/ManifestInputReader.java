@@ -3,7 +3,6 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
@@ -25,8 +24,7 @@ public final class ManifestInputReader {
     }
     var bytes = ManifestChange.content(System.in);
     if (bytes.length == 0) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "standard input is empty; check the output of the command that is piped in");
     }
     return ManifestChange.put("stdin.yaml", bytes);

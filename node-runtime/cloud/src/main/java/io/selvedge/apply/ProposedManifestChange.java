@@ -3,7 +3,6 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.DryRun;
 import io.selvedge.dryrun.DryRunResult;
 import io.selvedge.intent.DeclaredObject;
@@ -62,8 +61,7 @@ public record ProposedManifestChange(
     requireOne(put, remove);
     if (put != null) {
       if (ManifestInputReader.isPiped(put)) {
-        throw new CommandException(
-            ExitCode.USAGE,
+        throw CommandException.usage(
             "standard input cannot be applied, because the name of a file decides which manifests"
                 + " it replaces; save it to a file first");
       }
@@ -73,8 +71,7 @@ public record ProposedManifestChange(
     if (before instanceof DirectorySnapshot.Complete(var files, var tooLong)
         && !files.containsKey(file)
         && !tooLong.contains(file)) {
-      throw new CommandException(
-          ExitCode.NOT_FOUND,
+      throw CommandException.notFound(
           "manifest file %s not found; the existing files are: %s. To delete a single object, remove it from its file and apply that file"
               .formatted(file, String.join(", ", files.keySet())));
     }
@@ -130,16 +127,15 @@ public record ProposedManifestChange(
         return new IntentSourceReadResult.Snapshot(rest, rejections);
       }
     }
-    throw new CommandException(
-        ExitCode.NOT_FOUND,
+    throw CommandException.notFound(
         "%s not found among the valid objects; use KIND/NAME or KIND/NAMESPACE/NAME"
             .formatted(target));
   }
 
   private static void requireOne(@Nullable Path put, @Nullable String remove) {
     if ((put == null) == (remove == null)) {
-      throw new CommandException(
-          ExitCode.USAGE, "specify either manifests to apply or something to delete, but not both");
+      throw CommandException.usage(
+          "specify either manifests to apply or something to delete, but not both");
     }
   }
 
@@ -269,8 +265,7 @@ public record ProposedManifestChange(
     var errors = errors();
     if (!errors.isEmpty()) {
       boolean onlyInOtherFiles = errors.stream().noneMatch(error -> change.touches(error.file()));
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           "the change was rejected and not applied%s:%s"
               .formatted(
                   onlyInOtherFiles ? ", because it would make other files invalid" : "",
@@ -278,14 +273,12 @@ public record ProposedManifestChange(
     }
     return switch (proposed) {
       case IntentResult.Unreadable(var reason) ->
-          throw new CommandException(
-              ExitCode.REFUSED,
+          throw CommandException.refused(
               "the change was rejected, because the authority would"
                   + " ignore the resulting manifests: "
                   + reason);
       case IntentResult.Rejected(var before) ->
-          throw new CommandException(
-              ExitCode.REFUSED,
+          throw CommandException.refused(
               "the change cannot take effect until these existing"
                   + " errors are fixed:"
                   + lines(before));
@@ -314,8 +307,7 @@ public record ProposedManifestChange(
     var registered = location.registered();
     var snapshot = location.fabricSnapshot(registered);
     if (!desired.fabric().cluster().equals(snapshot.cluster())) {
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           ("the change would rename the Fabric to %s, but this authority"
                   + " belongs to fabric %s; restore the original name")
               .formatted(desired.fabric().cluster(), snapshot.cluster()));

@@ -3,7 +3,6 @@
 package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Role;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
@@ -81,8 +80,7 @@ public record NodeLauncher(Path dist) {
   private Path file(String name) {
     var file = dist.resolve(name);
     if (!Files.exists(file)) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           ("%s is missing, and the node cannot start without it: run the"
                   + " command again from a complete build")
               .formatted(file));

@@ -3,7 +3,6 @@
 package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.Resources;
 import java.io.IOException;
@@ -55,8 +54,7 @@ public record SystemdUnits(Path root) {
         .filter(word -> SPECIAL_CHARS.matcher(word).find())
         .findFirst()
         .ifPresent(word -> {
-          throw new CommandException(
-              ExitCode.USAGE,
+          throw CommandException.usage(
               ("the path '%s' contains a character that is special to"
                       + " systemd or the shell: use only letters, digits and /"
                       + " . _ -")

@@ -104,12 +104,11 @@ public final class ConnectivityCommand extends CommandGroup {
       boolean dryRun = dryRunOption.isSet();
       var selected = ConnectivityTestKind.parse(tests);
       if (timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
-        throw new CommandException(ExitCode.USAGE, "--timeout must be between 1s and 1d");
+        throw CommandException.usage("--timeout must be between 1s and 1d");
       }
       if (junitFile != null) {
         if (dryRun) {
-          throw new CommandException(
-              ExitCode.USAGE, "use either --dry-run or --junit-file, not both");
+          throw CommandException.usage("use either --dry-run or --junit-file, not both");
         }
         // Fail early if the file is not writable, and never leave an earlier result in it.
         Files.writeString(junitFile, "");

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
@@ -124,8 +123,7 @@ final class ConnectivityNamespace {
     }
     if (!(client.get(path(name)) instanceof ObjectNode namespace)
         || KubeObjects.isTerminating(namespace)) {
-      throw new CommandException(
-          ExitCode.FAILED, "the namespace %s was deleted during the test".formatted(name));
+      throw CommandException.failed("the namespace %s was deleted during the test".formatted(name));
     }
     namespace.withObject("/metadata/annotations").put(HEARTBEAT, now.toString());
     lastHeartbeat = now;

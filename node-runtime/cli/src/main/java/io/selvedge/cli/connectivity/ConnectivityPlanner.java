@@ -75,8 +75,7 @@ final class ConnectivityPlanner {
   private static void validate(
       ConnectivityTestInputs local, @Nullable ConnectivityTestInputs remote, Set<String> nodes) {
     if (nodes.size() > MAX_NAMED_NODES) {
-      throw new CommandException(
-          ExitCode.USAGE, "--nodes accepts at most %d nodes".formatted(MAX_NAMED_NODES));
+      throw CommandException.usage("--nodes accepts at most %d nodes".formatted(MAX_NAMED_NODES));
     }
     for (var name : nodes) {
       var obstacle = local.unavailable().get(name);
@@ -86,16 +85,14 @@ final class ConnectivityPlanner {
             "the node %s cannot run test pods, because %s".formatted(name, obstacle));
       }
       if (local.hosts().stream().noneMatch(host -> host.name().equals(name))) {
-        throw new CommandException(
-            ExitCode.NOT_FOUND,
+        throw CommandException.notFound(
             "the fabric has no node %s; to list the nodes, run 'selvedge get nodes'"
                 .formatted(name));
       }
     }
     if (remote != null
         && local.clusters().stream().noneMatch(peer -> peer.name().equals(remote.name()))) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--remote-context selects %s, which is not another cluster in the cluster set of %s; see 'selvedge cluster list'"
               .formatted(remote.name(), local.name()));
     }

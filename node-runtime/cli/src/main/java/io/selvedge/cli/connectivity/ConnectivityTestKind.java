@@ -3,7 +3,6 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -23,8 +22,8 @@ enum ConnectivityTestKind {
     var tests = EnumSet.allOf(ConnectivityTestKind.class);
     for (var name : names) {
       if (tests.stream().noneMatch(test -> test.toString().equals(name))) {
-        throw new CommandException(
-            ExitCode.USAGE, "unknown test '%s' in --test: use any of %s".formatted(name, tests));
+        throw CommandException.usage(
+            "unknown test '%s' in --test: use any of %s".formatted(name, tests));
       }
     }
     tests.removeIf(test -> !names.isEmpty() && !names.contains(test.toString()));

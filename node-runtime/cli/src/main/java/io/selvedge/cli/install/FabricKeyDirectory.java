@@ -143,14 +143,12 @@ record FabricKeyDirectory(Path directory) {
     var own = new AuthorityDirectory(authority()).fabric();
     var recorded = facts.keyRecord().path("root").asText();
     if (!own.equals(fabric)) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "the keys in %s belong to the fabric %s, not to %s: pass --name %s, or another directory with --keys"
               .formatted(directory, own, fabric, own));
     }
     if (!recorded.isEmpty() && !recorded.equals(root())) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           ("the keys in %s are not the keys of this cluster's authority: pass --keys with the"
                   + " original directory, or run 'selvedge uninstall --purge' to start over")
               .formatted(directory));

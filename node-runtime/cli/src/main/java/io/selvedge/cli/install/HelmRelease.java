@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.KubeObjects;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -112,8 +111,7 @@ record HelmRelease(List<Revision> revisions) {
   Revision requireDeployed() {
     return deployed()
         .orElseThrow(() ->
-            new CommandException(
-                ExitCode.NOT_FOUND,
+            CommandException.notFound(
                 "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
   }
 
@@ -145,8 +143,7 @@ record HelmRelease(List<Revision> revisions) {
         .findFirst()
         .or(() -> targets.stream().findFirst())
         .orElseThrow(() ->
-            new CommandException(
-                ExitCode.NOT_FOUND,
+            CommandException.notFound(
                 "the Helm release has no such earlier revision: see 'helm history selvedge -n"
                     + " selvedge'"));
   }

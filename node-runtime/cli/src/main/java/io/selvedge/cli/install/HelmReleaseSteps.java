@@ -6,7 +6,6 @@ import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.CommandResultPrinter;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
@@ -89,8 +88,8 @@ final class HelmReleaseSteps implements AutoCloseable {
   HelmRelease readRelease() throws IOException, InterruptedException {
     var release = options.dryRun.isSet() ? cluster.readRelease() : awaitOtherProcess();
     if (release.status().equals("uninstalling")) {
-      throw new CommandException(
-          ExitCode.FAILED, "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
+      throw CommandException.failed(
+          "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
     }
     baseline = release;
     return release;
@@ -113,8 +112,7 @@ final class HelmReleaseSteps implements AutoCloseable {
               : "another selvedge command";
       idlePolls = owner.isEmpty() ? idlePolls + 1 : 0;
       if (!owner.isEmpty() && System.nanoTime() - deadline > 0) {
-        throw new CommandException(
-            ExitCode.FAILED,
+        throw CommandException.failed(
             "%s is still changing the Helm release, and nothing was changed: run this command again when it has finished"
                 .formatted(owner));
       }
@@ -150,15 +148,13 @@ final class HelmReleaseSteps implements AutoCloseable {
       throws IOException, InterruptedException {
     for (var check : given.skippedChecks) {
       if (!PreflightChecks.NAMES.contains(check)) {
-        throw new CommandException(
-            ExitCode.USAGE,
+        throw CommandException.usage(
             "unknown check '%s' for --skip-check: use one of %s"
                 .formatted(check, String.join(", ", PreflightChecks.NAMES)));
       }
     }
     if (given.expressions.stream().anyMatch(each -> each.contains(ClusterSetToken.PREFIX))) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--set would show the token on Helm's command line: use 'selvedge install --token-file"
               + " FILE'");
     }
@@ -194,8 +190,7 @@ final class HelmReleaseSteps implements AutoCloseable {
   static void requireDigests(List<String> paths, ChartValues values) {
     var missing = paths.stream().filter(path -> values.text(path).isEmpty()).toList();
     if (!missing.isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "the release pins its images by digest, and nothing was changed: pass --values with the new %s, or --tag to use a tag instead"
               .formatted(String.join(", ", missing)));
     }
@@ -239,8 +234,7 @@ final class HelmReleaseSteps implements AutoCloseable {
 
   static void requirePassed(List<String> failedChecks) {
     if (!failedChecks.isEmpty()) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "preflight checks failed, and nothing was changed: apply the fixes above, or pass"
               + " --skip-check "
               + String.join(",", failedChecks));
@@ -249,8 +243,7 @@ final class HelmReleaseSteps implements AutoCloseable {
 
   static void requireNoProblems(List<String> problems) {
     if (!problems.isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE, "nothing was changed:\n  - " + String.join("\n  - ", problems));
+      throw CommandException.usage("nothing was changed:\n  - " + String.join("\n  - ", problems));
     }
   }
 
@@ -287,8 +280,8 @@ final class HelmReleaseSteps implements AutoCloseable {
   private void recoverRelease() throws IOException {
     var release = cluster.readRelease();
     if (!release.equals(baseline)) {
-      throw new CommandException(
-          ExitCode.FAILED, "another process has changed the Helm release: run this command again");
+      throw CommandException.failed(
+          "another process has changed the Helm release: run this command again");
     }
     for (var revision : release.abandoned()) {
       print(
@@ -344,8 +337,7 @@ final class HelmReleaseSteps implements AutoCloseable {
       cluster.deleteFailingOutdatedPods(facts, this::printOnce);
       var rollout = InstallProgress.rolloutStatus(facts);
       if (rollout.phase() == RolloutPhase.STOPPED) {
-        throw new CommandException(
-            ExitCode.FAILED,
+        throw CommandException.failed(
             rollout.message()
                 + "\n"
                 + "The rollout resumes when the cause is fixed. To follow it, run 'selvedge"
@@ -400,8 +392,7 @@ final class HelmReleaseSteps implements AutoCloseable {
           ? poller.pauseUnlessStalled(progress.summary())
           : poller.pause())) {
         var details = Immutable.concat(progress.obstacles(), progress.notes());
-        throw new CommandException(
-            ExitCode.FAILED,
+        throw CommandException.failed(
             "%s: %s%s\nRun the same command again to continue."
                 .formatted(
                     options.timeout.describeExpiry(),

@@ -173,8 +173,7 @@ final class HelmRunner implements AutoCloseable {
               .replaceAll("(?m)^(Use --debug flag|level=WARN).*", "")
               .replaceFirst("(?m)^Error: ", "")
               .strip();
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "'helm %s' failed: %s"
               .formatted(
                   arguments.getFirst(),

@@ -152,8 +152,7 @@ public final class InstallCommand extends CliCommand {
           && !facts.fabric().isMissingNode()
           && !KubeObjects.annotation(facts.fabric(), "meta.helm.sh/release-name")
               .equals("selvedge")) {
-        throw new CommandException(
-            ExitCode.FAILED,
+        throw CommandException.failed(
             "the Fabric %s does not belong to the Helm release selvedge: manage it with the tool that created it, for which --dry-run prints the values"
                 .formatted(KubeObjects.name(facts.fabric())));
       }
@@ -210,8 +209,7 @@ public final class InstallCommand extends CliCommand {
 
   private static void requireChoice(String option, @Nullable String value, String... allowed) {
     if (value != null && !List.of(allowed).contains(value)) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "invalid %s value '%s': use %s".formatted(option, value, String.join(", ", allowed)));
     }
   }
@@ -220,8 +218,7 @@ public final class InstallCommand extends CliCommand {
     var installed =
         release.deployed().map(HelmRelease.Revision::appVersion).orElse(chart.appVersion());
     if (!installed.equals(chart.appVersion())) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "Selvedge %s is already installed: run 'selvedge upgrade' to change it to %s"
               .formatted(installed, chart.appVersion()));
     }
@@ -234,8 +231,7 @@ public final class InstallCommand extends CliCommand {
         && FabricKeyDirectory.isPurging(facts.named("DaemonSet", "uninstall"))
         && !facts.keyRecord().isMissingNode()
         && cluster.get(FabricKeyDirectory.SECRET_PATH).isMissingNode()) {
-      throw new CommandException(
-          ExitCode.FAILED,
+      throw CommandException.failed(
           "the earlier authority is being deleted: run 'selvedge uninstall --purge' to finish that"
               + " first");
     }
@@ -243,7 +239,7 @@ public final class InstallCommand extends CliCommand {
 
   private @Nullable String readToken() throws IOException {
     if (tokenFile != null && token != null) {
-      throw new CommandException(ExitCode.USAGE, "pass either --token or --token-file, not both");
+      throw CommandException.usage("pass either --token or --token-file, not both");
     }
     if ("-".equals(token) || Path.of("-").equals(tokenFile)) {
       return new String(System.in.readAllBytes(), StandardCharsets.UTF_8);
@@ -282,8 +278,7 @@ public final class InstallCommand extends CliCommand {
     values.set("cluster.role", "member", "the token");
     values.detect("cluster.name", parsed.cluster(), "the token");
     if (!values.text("cluster.name").equals(parsed.cluster())) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "the token is for the cluster %s, but this cluster is named %2$s: run 'selvedge cluster invite %2$s' on the host cluster"
               .formatted(parsed.cluster(), values.text("cluster.name")));
     }
@@ -349,8 +344,7 @@ public final class InstallCommand extends CliCommand {
       if (keyDirectory == null) {
         session.print("moved the keys of the purged fabric to " + keys.retire());
       } else if (keys.wereOnConnector() && plan.values().text("profile").equals("production")) {
-        throw new CommandException(
-            ExitCode.USAGE,
+        throw CommandException.usage(
             "a connector has stored the keys in %s, so the production profile needs new keys: pass --keys with a new directory"
                 .formatted(keys.directory()));
       } else {

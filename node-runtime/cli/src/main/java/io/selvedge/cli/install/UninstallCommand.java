@@ -8,7 +8,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ConfirmationPrompt;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.setup.NodeMetadataCleanup;
@@ -72,8 +71,7 @@ public final class UninstallCommand extends CliCommand {
       boolean hasCleanup = !readCleanup(cluster, deletesAuthority).isMissingNode();
       requireOwnFabric(facts, release);
       if (purge && release.exists() && !values.get("uninstall.hosts").asBoolean(true)) {
-        throw new CommandException(
-            ExitCode.FAILED,
+        throw CommandException.failed(
             "--purge cannot reach the hosts, because uninstall.hosts is false: run 'selvedge"
                 + " upgrade --set uninstall.hosts=true' first");
       }
@@ -193,8 +191,7 @@ public final class UninstallCommand extends CliCommand {
     }
     boolean isInterrupted =
         KubeObjects.annotation(fabric, "meta.helm.sh/release-name").equals("selvedge");
-    throw new CommandException(
-        ExitCode.FAILED,
+    throw CommandException.failed(
         "the Fabric %s does not belong to a Helm release named selvedge, and nothing was changed: %s"
             .formatted(
                 KubeObjects.name(fabric),
@@ -209,8 +206,7 @@ public final class UninstallCommand extends CliCommand {
     facts.nodes().stream()
         .filter(node -> KubeObjects.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
         .forEach(node -> hosts.add(KubeObjects.name(node)));
-    return new CommandException(
-        ExitCode.FAILED,
+    return CommandException.failed(
         ("Selvedge is uninstalled, but its keys were not purged, because no cleanup pods exist: run"
                 + " 'selvedge install' and then this command, or run 'rm -r /etc/selvedge"
                 + " /var/lib/selvedge' on %s and then 'kubectl -n kube-system delete configmap %s'")

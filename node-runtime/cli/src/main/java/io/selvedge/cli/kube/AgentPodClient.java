@@ -132,8 +132,7 @@ public final class AgentPodClient {
     return client.list(FABRICS).stream()
         .findFirst()
         .orElseThrow(() ->
-            new CommandException(
-                ExitCode.NOT_FOUND,
+            CommandException.notFound(
                 "Selvedge is not installed in the cluster of %s; run 'selvedge install', or select another cluster with --context"
                     .formatted(client)));
   }

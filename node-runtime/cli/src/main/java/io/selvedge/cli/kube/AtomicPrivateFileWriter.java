@@ -3,7 +3,6 @@
 package io.selvedge.cli.kube;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -24,8 +23,8 @@ public final class AtomicPrivateFileWriter {
   /** Creates a file that must not exist yet, and returns the exit code of the source. */
   public static int create(Path file, ContentWriter source) throws IOException {
     if (Files.exists(file)) {
-      throw new CommandException(
-          ExitCode.USAGE, file + " already exists; specify a file that does not exist yet");
+      throw CommandException.usage(
+          file + " already exists; specify a file that does not exist yet");
     }
     return replace(file, source);
   }
@@ -34,8 +33,7 @@ public final class AtomicPrivateFileWriter {
   public static int replace(Path file, ContentWriter source) throws IOException {
     var directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "cannot create %s: %s is not a writable directory".formatted(file, directory));
     }
     var partial = Files.createTempFile(directory, "." + file.getFileName(), ".partial");

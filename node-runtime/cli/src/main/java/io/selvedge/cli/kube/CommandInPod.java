@@ -4,7 +4,6 @@ package io.selvedge.cli.kube;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -165,8 +164,8 @@ public final class CommandInPod {
 
   private void addContent(Path name, byte[] content) {
     if (name.toString().contains("\n")) {
-      throw new CommandException(
-          ExitCode.USAGE, "the name of %s contains a line break; rename it".formatted(name));
+      throw CommandException.usage(
+          "the name of %s contains a line break; rename it".formatted(name));
     }
     files.writeBytes((content.length + ":" + name + "\n").getBytes(StandardCharsets.UTF_8));
     files.writeBytes(content);
@@ -191,8 +190,7 @@ public final class CommandInPod {
   private static byte[] read(InputStream in, String name) throws IOException {
     var bytes = in.readNBytes(MAX_INPUT_BYTES + 1);
     if (bytes.length > MAX_INPUT_BYTES) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "%s is larger than %d MiB; run the command on the node's host"
               .formatted(name, MAX_INPUT_BYTES >> 20));
     }

@@ -10,7 +10,6 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.OAuthTokenProvider;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ConfirmationPrompt;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -121,8 +120,7 @@ final class CredentialPlugin implements OAuthTokenProvider {
   }
 
   private CommandException failure(String problem, String fix) {
-    return new CommandException(
-        ExitCode.REFUSED,
+    return CommandException.refused(
         "the credential plugin '%s' of the kubeconfig %s %s; %s"
             .formatted(
                 exec.getCommand(), kubeconfig, problem, fix.strip().replaceAll("\\s+", " ")));

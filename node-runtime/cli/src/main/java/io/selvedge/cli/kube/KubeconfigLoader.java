@@ -41,8 +41,7 @@ final class KubeconfigLoader {
             .filter(each -> each.getCluster() != null)
             .filter(each -> each.getCluster().getServer() != null)
             .orElseThrow(() ->
-                new CommandException(
-                    ExitCode.USAGE,
+                CommandException.usage(
                     "the kubeconfig has no server for the context %s; check it with 'kubectl config view'"
                         .formatted(name)))
             .getCluster();
@@ -84,8 +83,7 @@ final class KubeconfigLoader {
 
   private static List<io.fabric8.kubernetes.api.model.Config> parse(KubernetesOptions options) {
     if (options.files().isEmpty()) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "cannot find a kubeconfig: %s does not exist; use --kubeconfig FILE or set KUBECONFIG"
               .formatted(
                   options.candidateFiles().stream()
@@ -97,8 +95,7 @@ final class KubeconfigLoader {
 
   private static io.fabric8.kubernetes.api.model.Config parse(Path file) {
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           "cannot read the kubeconfig %s; check that it is a file that you may read"
               .formatted(file));
     }
@@ -133,6 +130,6 @@ final class KubeconfigLoader {
         .flatMap(file -> file.getContexts().stream())
         .filter(each -> each.getName().equals(name.orElse("")) && each.getContext() != null)
         .findFirst()
-        .orElseThrow(() -> new CommandException(ExitCode.USAGE, problem + "; " + fix));
+        .orElseThrow(() -> CommandException.usage(problem + "; " + fix));
   }
 }

@@ -44,8 +44,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
       var pods = new AgentPodClient(client);
       var pod = pods.onNode(node);
       if (!pod.runsAuthority()) {
-        throw new CommandException(
-            ExitCode.USAGE, node + " does not run the authority; omit --node");
+        throw CommandException.usage(node + " does not run the authority; omit --node");
       }
       int code = run(pods, pod, messages);
       if (code != 0) {
@@ -129,8 +128,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
     @Override
     int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages) throws IOException {
       if (!Files.isRegularFile(file)) {
-        throw new CommandException(
-            ExitCode.USAGE,
+        throw CommandException.usage(
             "%s is not a file; specify a file that 'selvedge backup' created".formatted(file));
       }
 

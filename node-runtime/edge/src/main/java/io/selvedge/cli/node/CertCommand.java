@@ -147,8 +147,7 @@ final class CertCommand extends CommandGroup {
     }
     var subject = certificate.getSubjectX500Principal().getName();
     if (!problems.isEmpty()) {
-      throw new CommandException(
-          ExitCode.FAILED, subject + " is not valid: " + String.join("; ", problems));
+      throw CommandException.failed(subject + " is not valid: " + String.join("; ", problems));
     }
     return done(subject + " is valid");
   }

@@ -43,8 +43,7 @@ public final class DnsLogCommand extends CliCommand {
   @Override
   public Integer call() throws IOException {
     if (seconds < 1) {
-      throw new CommandException(
-          ExitCode.USAGE, "--seconds must be at least 1, but is %d".formatted(seconds));
+      throw CommandException.usage("--seconds must be at least 1, but is %d".formatted(seconds));
     }
 
     var seen = queriesFrom(0);

@@ -130,8 +130,7 @@ public final class JoinCommand extends CliCommand {
     if (joining.isJoined()) {
       return NodeIdentity.load(directory).grant();
     }
-    throw new CommandException(
-        ExitCode.FAILED,
+    throw CommandException.failed(
         ("this host is already enrolled, because %s exists: if the node's"
                 + " keys were revoked, remove that directory and run the command"
                 + " again")

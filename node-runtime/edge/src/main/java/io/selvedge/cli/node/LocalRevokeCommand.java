@@ -81,8 +81,7 @@ public final class LocalRevokeCommand extends CliCommand {
       }
       Thread.sleep(POLL_MILLIS);
     }
-    throw new CommandException(
-        ExitCode.FAILED,
+    throw CommandException.failed(
         "the node has not applied the revocation of %s; run 'selvedge doctor', and try again"
             .formatted(target));
   }
@@ -97,8 +96,7 @@ public final class LocalRevokeCommand extends CliCommand {
   }
 
   private static CommandException invalid(Path file) {
-    return new CommandException(
-        ExitCode.USAGE,
+    return CommandException.usage(
         file
             + " is not a prepared revocation; create one with 'selvedge revoke NODE --prepare FILE'"
             + " on a cloud node");

@@ -95,7 +95,7 @@ public final class NodeSocketClient implements FabricQueryClient {
             ExitCode.UNREACHABLE,
             "the Selvedge pod has not enrolled its node yet; if this persists, the pod's log shows"
                 + " what it is waiting for")
-        : new CommandException(ExitCode.USAGE, usage);
+        : CommandException.usage(usage);
   }
 
   /**
@@ -129,7 +129,7 @@ public final class NodeSocketClient implements FabricQueryClient {
         && answer.get("body") instanceof Map<?, ?> body) {
       return FabricQueryClient.body(status, body);
     }
-    throw new CommandException(ExitCode.REFUSED, "%s: %s".formatted(source, answer.get("error")));
+    throw CommandException.refused("%s: %s".formatted(source, answer.get("error")));
   }
 
   /** Sends a request line and returns the unparsed response. */

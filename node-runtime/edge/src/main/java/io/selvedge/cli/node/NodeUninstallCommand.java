@@ -5,7 +5,6 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeSettings;
@@ -91,8 +90,7 @@ final class NodeUninstallCommand extends CliCommand {
   private String purge(NodeSettings settings) throws IOException {
 
     if (settings.all().hasPath("intent")) {
-      throw new CommandException(
-          ExitCode.REFUSED,
+      throw CommandException.refused(
           ("the node was uninstalled, but its files were not purged"
                   + " because it stores the fabric's authority in %s. To delete the"
                   + " whole fabric, remove that directory, %s, %s and %s")

@@ -4,7 +4,6 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.DirectoryLock;
 import io.selvedge.file.SecretFile;
 import java.io.IOException;
@@ -40,8 +39,7 @@ final class RequireStoppedAgentOptions extends NodeConfigOption {
         return lock;
       }
       if (System.nanoTime() - deadline >= 0) {
-        throw new CommandException(
-            ExitCode.REFUSED,
+        throw CommandException.refused(
             "the node agent is running, so nothing was changed: run"
                 + " 'systemctl stop selvedge' and try again");
       }

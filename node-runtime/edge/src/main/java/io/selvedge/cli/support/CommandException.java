@@ -25,6 +25,22 @@ public class CommandException extends RuntimeException {
     this(code, String.valueOf(cause.getMessage()), cause);
   }
 
+  public static CommandException usage(String message) {
+    return new CommandException(ExitCode.USAGE, message);
+  }
+
+  public static CommandException failed(String message) {
+    return new CommandException(ExitCode.FAILED, message);
+  }
+
+  public static CommandException notFound(String message) {
+    return new CommandException(ExitCode.NOT_FOUND, message);
+  }
+
+  public static CommandException refused(String message) {
+    return new CommandException(ExitCode.REFUSED, message);
+  }
+
   public ExitCode code() {
     return code;
   }

@@ -30,12 +30,12 @@ public final class ConfirmationPrompt {
     }
     var console = System.console();
     if (console == null || !console.isTerminal()) {
-      throw new CommandException(
-          ExitCode.USAGE, "cannot ask for confirmation without a terminal; add --yes to " + action);
+      throw CommandException.usage(
+          "cannot ask for confirmation without a terminal; add --yes to " + action);
     }
     var answer = console.readLine("Do you want to %s? [y/N] ", action);
     if (answer == null || !answer.strip().matches("(?i)y|yes")) {
-      throw new CommandException(ExitCode.FAILED, "canceled; nothing was changed");
+      throw CommandException.failed("canceled; nothing was changed");
     }
   }
 }

@@ -47,7 +47,7 @@ public final class HealthWaitOptions {
   public @Nullable CommandException await(Check check) throws IOException, InterruptedException {
     if (!wait) {
       if (timeout != null) {
-        throw new CommandException(ExitCode.USAGE, "--timeout requires --wait");
+        throw CommandException.usage("--timeout requires --wait");
       }
       return null;
     }
@@ -56,8 +56,7 @@ public final class HealthWaitOptions {
     try (var notice = SlowCommandNotice.start("waiting for the health checks")) {
       for (var problem = run(check); !problem.isEmpty(); problem = run(check)) {
         if (Duration.ofNanos(System.nanoTime() - start).compareTo(limit) >= 0) {
-          return new CommandException(
-              ExitCode.FAILED,
+          return CommandException.failed(
               "timed out after %d s: %s; for details, run: selvedge doctor"
                   .formatted(limit.toSeconds(), problem));
         }

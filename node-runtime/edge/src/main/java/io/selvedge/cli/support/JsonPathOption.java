@@ -154,8 +154,7 @@ public final class JsonPathOption {
   }
 
   private static CommandException invalid(String part) {
-    return new CommandException(
-        ExitCode.USAGE,
+    return CommandException.usage(
         "the JSONPath template is invalid at '%s'; an example is -o jsonpath='{.items[*].name}'"
             .formatted(part));
   }
