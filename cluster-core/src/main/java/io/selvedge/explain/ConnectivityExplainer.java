@@ -120,7 +120,7 @@ public final class ConnectivityExplainer {
         new CheckResult(
             Requirement.COMMUNITY,
             CheckOutcome.OK,
-            "the admission records (grants) of both nodes allow traffic between" + " their pods",
+            "the admission records (grants) of both nodes allow traffic between their pods",
             grantCheck.records(),
             "");
     return List.of(grantCheck, DeniedTrafficExplainer.of(view, from, to).orElse(allowed));
@@ -254,7 +254,7 @@ public final class ConnectivityExplainer {
           Requirement.PATH,
           "no connector is known and there is no direct path",
           List.of(),
-          "add a connector to the Fabric resource and check that its node" + " is enrolled");
+          "add a connector to the Fabric resource and check that its node is enrolled");
       return false;
     }
     var path = context.paths().get(peer.name());

@@ -77,7 +77,7 @@ public final class DeniedTrafficExplainer {
         List.of(here.record(), there.record()),
         shared.isEmpty()
             ? fix(one.cluster(), here.payload(), there.payload())
-            : "check that the authority is running and that this node can" + " reach a cloud node");
+            : "check that the authority is running and that this node can reach a cloud node");
   }
 
   private static String fix(String cluster, NodeGrant here, NodeGrant there) {

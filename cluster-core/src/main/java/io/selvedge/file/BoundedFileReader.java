@@ -33,7 +33,7 @@ public final class BoundedFileReader {
         // large.
 
         throw new IOException(
-            ("%s exceeds the limit of %d bytes; check that it is the" + " correct file")
+            "%s exceeds the limit of %d bytes; check that it is the correct file"
                 .formatted(file, maxBytes));
       }
       return bytes;

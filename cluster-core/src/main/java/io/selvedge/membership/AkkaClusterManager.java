@@ -229,9 +229,8 @@ public final class AkkaClusterManager implements AutoCloseable {
   private Throwable explainFailure(InetSocketAddress endpoint, Throwable failure) {
     return new CaMismatchDetector(settings.stores()).hasMismatch(endpoint)
         ? new IllegalStateException(
-            "the remote node's certificate was issued by a different CA"
-                + " than this node's; see 'Recover from a lost CA' in"
-                + " docs/how-to/back-up-and-restore.md",
+            "the remote node's certificate was issued by a different CA than this node's; see"
+                + " 'Recover from a lost CA' in docs/how-to/back-up-and-restore.md",
             failure)
         : failure;
   }

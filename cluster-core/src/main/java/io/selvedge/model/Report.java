@@ -78,8 +78,7 @@ public sealed interface Report {
       peers = Immutable.sortedSet(peers);
       if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
         throw new IllegalArgumentException(
-            ("an inventory can list at most %d peers, and only the last"
-                    + " inventory may be empty")
+            "an inventory can list at most %d peers, and only the last inventory may be empty"
                 .formatted(PEERS_MAX));
       }
     }
@@ -157,8 +156,7 @@ public sealed interface Report {
     public DriftRepaired {
       if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
         throw new IllegalArgumentException(
-            "a drift report needs at least 1 operation and a driver name within"
-                + " the length limit");
+            "a drift report needs at least 1 operation and a driver name within the length limit");
       }
     }
   }

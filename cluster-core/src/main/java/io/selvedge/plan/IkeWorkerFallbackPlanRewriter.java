@@ -27,7 +27,7 @@ public final class IkeWorkerFallbackPlanRewriter {
         moved.add(
             peer.withConnection(
                 connection,
-                ("using the main IKE daemon because UDP port %d is" + " unreachable")
+                "using the main IKE daemon because UDP port %d is unreachable"
                     .formatted(assigned.worker().port()),
                 peer.alternates()));
       }

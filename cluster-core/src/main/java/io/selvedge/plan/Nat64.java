@@ -22,7 +22,7 @@ public record Nat64(Cidr prefix) {
   public Nat64 {
     if (!prefix.isV6() || !LENGTHS.contains(prefix.length())) {
       throw new IllegalArgumentException(
-          ("invalid NAT64 prefix %s: must be an IPv6 prefix with one of" + " the lengths %s")
+          "invalid NAT64 prefix %s: must be an IPv6 prefix with one of the lengths %s"
               .formatted(prefix, LENGTHS));
     }
   }

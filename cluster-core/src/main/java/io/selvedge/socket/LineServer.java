@@ -106,8 +106,7 @@ public final class LineServer implements AutoCloseable {
     } catch (SocketException failure) {
       channel.close();
       throw new IOException(
-          ("cannot listen on %s (%s); use an existing directory and a path"
-                  + " shorter than 90 bytes")
+          "cannot listen on %s (%s); use an existing directory and a path shorter than 90 bytes"
               .formatted(path, failure.getMessage()),
           failure);
     } catch (IOException | UnsupportedOperationException failure) {

@@ -72,9 +72,8 @@ public record RebuiltJournal(
         host.directory()
             .orElseThrow(() ->
                 new IllegalArgumentException(
-                    ("cannot rebuild the journal: the records do not"
-                            + " include the settings of fabric %s signed by"
-                            + " authority %s")
+                    ("cannot rebuild the journal: the records do not include the settings of fabric"
+                            + " %s signed by authority %s")
                         .formatted(cluster, authority)));
     return new RebuiltJournal(
         host.history(),

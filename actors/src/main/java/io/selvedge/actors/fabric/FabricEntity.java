@@ -74,8 +74,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
               ? new NodeAllocator(initialized, allocate).decide()
               : EntityDecision.rejected(
                   Problem.error(
-                      ("cannot allocate addresses for uid %s: the fabric has"
-                              + " not been created yet")
+                      "cannot allocate addresses for uid %s: the fabric has not been created yet"
                           .formatted(allocate.uid())));
       case FabricCommand.PruneRemovedServices prune -> prune(state, prune);
       case RecoverLostRecords recovered -> recoverRecords(state, recovered);

@@ -35,9 +35,8 @@ public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> 
   public void check(JournalSettings journal) throws JournalException {
     if (!isAlone() && journal instanceof JournalSettings.H2) {
       throw new JournalException(
-          ("%s is %s, an H2 file that supports only one cloud node, but"
-                  + " there are %d (%s): three or more cloud nodes need a shared"
-                  + " PostgreSQL database"
+          ("%s is %s, an H2 file that supports only one cloud node, but there are %d (%s): three or"
+                  + " more cloud nodes need a shared PostgreSQL database"
                   + " (postgresql://host:port/database?user=name)")
               .formatted(
                   JournalSettings.FIELD,
@@ -49,9 +48,8 @@ public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> 
       throw new JournalException(
           "the authority cannot run on exactly two cloud nodes (%s)"
                   .formatted(String.join(", ", cloudNodes))
-              + ": after a network partition neither has a majority, so two"
-              + " nodes are less available than one; declare one cloud node, or"
-              + " at least three");
+              + ": after a network partition neither has a majority, so two nodes are less"
+              + " available than one; declare one cloud node, or at least three");
     }
   }
 }

@@ -59,21 +59,18 @@ final class DatabaseErrors {
                   + " in the URL, or the password in the file specified by %s")
               .formatted(server, server.user(), JournalSettings.PASSWORD_FIELD);
       case "08004" ->
-          ("%s rejected the connection (%s): store the password in a file"
-                  + " and set %s to its path")
+          "%s rejected the connection (%s): store the password in a file and set %s to its path"
               .formatted(server, failed.getMessage(), JournalSettings.PASSWORD_FIELD);
       case "3D000" ->
           ("%s has no database '%s': create it (createdb -O %s %s), or"
                   + " specify a different database in the URL")
               .formatted(server, server.database(), server.user(), server.database());
       case "42501" ->
-          ("user '%s' is not permitted to create tables in %s: make the"
-                  + " user the owner of the database, or run GRANT CREATE ON SCHEMA"
-                  + " for the user")
+          ("user '%s' is not permitted to create tables in %s: make the user the owner of the"
+                  + " database, or run GRANT CREATE ON SCHEMA for the user")
               .formatted(server.user(), server);
       case "08001", "08006", "57P03" ->
-          ("cannot connect to %s (%s): correct the host and port in the"
-                  + " URL, or start the server")
+          "cannot connect to %s (%s): correct the host and port in the URL, or start the server"
               .formatted(server, failed.getMessage());
       default -> "cannot use %s: %s".formatted(server, failed.getMessage());
     };

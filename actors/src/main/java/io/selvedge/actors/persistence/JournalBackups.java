@@ -136,7 +136,7 @@ public final class JournalBackups {
 
   private static JournalException noJournal(JournalSettings settings) {
     return new JournalException(
-        ("%s: %s does not contain a journal: specify the database that the" + " authority uses")
+        "%s: %s does not contain a journal: specify the database that the authority uses"
             .formatted(JournalSettings.FIELD, settings));
   }
 }

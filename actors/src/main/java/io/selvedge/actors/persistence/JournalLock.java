@@ -91,13 +91,10 @@ final class JournalLock implements AutoCloseable {
     var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
     return new JournalException(
         (mode.isAlone()
-                ? "%s: %s is in use by %s, but %s is configured as"
-                    + " the only cloud node: declare at least three cloud"
-                    + " nodes, or stop the other nodes"
-                : "%s: %s is locked by %s, which runs as the only"
-                    + " cloud node, so %s cannot share it: declare all"
-                    + " cloud nodes, then restart the node that holds the"
-                    + " lock")
+                ? "%s: %s is in use by %s, but %s is configured as the only cloud node: declare at"
+                    + " least three cloud nodes, or stop the other nodes"
+                : "%s: %s is locked by %s, which runs as the only cloud node, so %s cannot share"
+                    + " it: declare all cloud nodes, then restart the node that holds the lock")
             .formatted(JournalSettings.FIELD, dataSource, names, mode.node()),
         null,
         true);
@@ -113,8 +110,7 @@ final class JournalLock implements AutoCloseable {
     var owner = Sql.query(connection, sql, row -> row.getString(1)).getFirst();
     if (!owner.equals(mode.fabric())) {
       throw new JournalException(
-          ("%s: %s belongs to fabric '%s', not to '%s': use a separate"
-                  + " database for each fabric")
+          "%s: %s belongs to fabric '%s', not to '%s': use a separate database for each fabric"
               .formatted(JournalSettings.FIELD, dataSource, owner, mode.fabric()));
     }
   }

@@ -56,8 +56,7 @@ final class JournalSchema {
     }
     return new JournalException(
         failed.getErrorCode() == CoreErrorCode.NON_EMPTY_SCHEMA_WITHOUT_SCHEMA_HISTORY_TABLE
-            ? ("%s: %s already contains unrelated tables: use an empty"
-                    + " database for the journal")
+            ? "%s: %s already contains unrelated tables: use an empty database for the journal"
                 .formatted(JournalSettings.FIELD, dataSource)
             : "%s: failed to create the journal tables in %s: %s"
                 .formatted(JournalSettings.FIELD, dataSource, oneLine(failed)),

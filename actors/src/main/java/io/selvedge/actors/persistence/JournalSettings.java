@@ -49,16 +49,15 @@ public sealed interface JournalSettings {
       for (var name : options.keySet()) {
         require(
             OPTIONS.contains(name),
-            ("has the unknown parameter '%s'; the supported parameters" + " are user, %s")
+            "has the unknown parameter '%s'; the supported parameters are user, %s"
                 .formatted(name, String.join(", ", OPTIONS)));
       }
       if (!isLoopback(host)) {
         var mode = options.computeIfAbsent("sslmode", _ -> "verify-full");
         require(
             Set.of("verify-full", "verify-ca").contains(mode),
-            ("has sslmode=%s, which does not verify the server's"
-                    + " identity; for a remote server, use sslmode=verify-full"
-                    + " with sslrootcert=<path of the server's CA certificate>")
+            ("has sslmode=%s, which does not verify the server's identity; for a remote server, use"
+                    + " sslmode=verify-full with sslrootcert=<path of the server's CA certificate>")
                 .formatted(mode));
       }
     }
@@ -89,8 +88,7 @@ public sealed interface JournalSettings {
     }
     require(
         journal.startsWith("postgresql://"),
-        ("is '%s', but must be h2, h2:<directory> or"
-                + " postgresql://host:port/database?user=name")
+        "is '%s', but must be h2, h2:<directory> or postgresql://host:port/database?user=name"
             .formatted(journal));
     return postgreSql(journal, passwordFile.isBlank() ? null : Path.of(passwordFile));
   }

@@ -68,7 +68,7 @@ public record PublishedRecordVersions(
     var version = record.version();
     if (version.epoch() != epoch || version.sequence() <= sequence) {
       throw new IllegalArgumentException(
-          ("corrupt journal: record version does not follow %d.%d in the" + " same epoch: %s")
+          "corrupt journal: record version does not follow %d.%d in the same epoch: %s"
               .formatted(epoch, sequence, record));
     }
     return new PublishedRecordVersions(

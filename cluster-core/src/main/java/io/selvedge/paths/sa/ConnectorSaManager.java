@@ -91,7 +91,7 @@ public final class ConnectorSaManager {
                 SaReconciler.terminate(
                     peer.daemon(),
                     sa,
-                    "the node has established a newer IKE SA and no" + " longer uses this SA"));
+                    "the node has established a newer IKE SA and no longer uses this SA"));
           }
         }
       }

@@ -306,7 +306,7 @@ public final class SaReconciler {
           var reason =
               oneFamily
                   ? "covers only one IP family"
-                  : "covers only the traffic common to the local plan" + " and the peer's plan";
+                  : "covers only the traffic common to the local plan and the peer's plan";
           actions.add(terminate(daemon, sa, reason));
         }
       }

@@ -78,7 +78,7 @@ public final class DnsType {
             : BY_NAME.get(name);
     if (type == null || type > 0xffff) {
       throw new IllegalArgumentException(
-          ("unknown DNS record type '%s': use one of %s, or a number in" + " the form TYPE65")
+          "unknown DNS record type '%s': use one of %s, or a number in the form TYPE65"
               .formatted(text, new TreeSet<>(BY_NAME.keySet())));
     }
     return type;

@@ -56,8 +56,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, DnsServiceLookup directory) {
     try {
       return path.size() == 2 && (v4 || label.matches("[0-9a-f]*(-[0-9a-f]*){2,7}"))
           ? query.addresses(
-              "a pod name resolves to the address that it contains,"
-                  + " whether or not the pod exists",
+              "a pod name resolves to the address that it contains, whether or not the pod exists",
               List.of(IpAddress.parse(label.replace('-', v4 ? '.' : ':'))))
           : query.nxDomain(NO_SUCH_NAME);
     } catch (IllegalArgumentException noAddress) {

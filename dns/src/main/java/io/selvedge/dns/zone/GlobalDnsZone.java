@@ -170,7 +170,7 @@ record GlobalDnsZone(DnsServiceLookup directory) {
     }
     return service.isHeadless()
         ? query.endpoints(
-            "the name resolves to the ready endpoints in the client's" + " cluster, nearest first",
+            "the name resolves to the ready endpoints in the client's cluster, nearest first",
             service.endpoints(true))
         : query.addresses(
             "the name resolves to the ClusterIPs in the client's cluster",

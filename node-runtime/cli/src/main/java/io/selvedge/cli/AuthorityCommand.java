@@ -104,8 +104,7 @@ final class AuthorityCommand extends CommandGroup {
         restoreDirectory(location, AuthorityRebuilder.read(location)));
     CommandResultPrinter.printNextSteps(
         out(),
-        "start the cloud nodes; the authority republishes its records with"
-            + " higher version numbers",
+        "start the cloud nodes; the authority republishes its records with higher version numbers",
         "then verify the restored state: selvedge status");
     return 0;
   }
@@ -113,8 +112,7 @@ final class AuthorityCommand extends CommandGroup {
   @Command(
       name = "certify",
       description = {
-        "Issue a TLS certificate for this cloud node from a new CA, after"
-            + " the old CA was lost.",
+        "Issue a TLS certificate for this cloud node from a new CA, after the old CA was lost.",
         "Nodes that joined under the old CA must join again."
       },
       footer = "  selvedge authority certify --config /etc/selvedge/node.conf")
@@ -143,11 +141,10 @@ final class AuthorityCommand extends CommandGroup {
 
   private static String describeSecrets(boolean withKeys, boolean includesCa) {
     if (!withKeys) {
-      return "the backup contains no private keys; also keep a backup created with" + " --with-key";
+      return "the backup contains no private keys; also keep a backup created with --with-key";
     }
     return includesCa
-        ? "the backup contains the authority's private key and the CA that"
-            + " signs node certificates"
+        ? "the backup contains the authority's private key and the CA that signs node certificates"
         : "the backup contains the authority's private key but not the CA,"
             + " which is stored on the cloud node that reads the manifests";
   }

@@ -20,8 +20,7 @@ final class AuthorityOptions {
   @Option(
       names = "--key",
       paramLabel = "FILE",
-      description =
-          "File with the authority's private key (default: the" + " authority.key setting).")
+      description = "File with the authority's private key (default: the authority.key setting).")
   private @Nullable Path key;
 
   /** Loads the identity of the cloud node that runs the authority. */

@@ -29,9 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "diff",
     description =
-        "Preview which nodes, tunnels and pod firewall rules a manifest"
-            + " change would add or remove, and which connections its network policies"
-            + " would block or allow.",
+        "Preview which nodes, tunnels and pod firewall rules a manifest change would add or remove,"
+            + " and which connections its network policies would block or allow.",
     footer = {
       "  selvedge diff communities.yaml",
       "  selvedge diff communities.yaml --plan",

@@ -25,8 +25,7 @@ import picocli.CommandLine.ParameterException;
     description =
         "Create a fabric's authority, which admits and revokes nodes, and authorize"
             + " it with the root key.",
-    footer =
-        "  selvedge enroll authority --fabric beijing --root" + " /media/usb/root --to authority")
+    footer = "  selvedge enroll authority --fabric beijing --root /media/usb/root --to authority")
 final class EnrollAuthorityCommand extends CliCommand {
   private static final Pattern FABRIC_NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
 
@@ -60,7 +59,7 @@ final class EnrollAuthorityCommand extends CliCommand {
     if (!FABRIC_NAME.matcher(fabric).matches()) {
       throw new ParameterException(
           spec.commandLine(),
-          ("invalid --fabric name '%s': use up to 63 lower-case letters," + " digits and '-'")
+          "invalid --fabric name '%s': use up to 63 lower-case letters, digits and '-'"
               .formatted(fabric));
     }
     var signer = new RootKeyDirectory(root).signer();
@@ -73,7 +72,7 @@ final class EnrollAuthorityCommand extends CliCommand {
     return done(
         "created authority directory %s for fabric %s, authorized by root key %s"
             .formatted(directory, fabric, signer.key()),
-        "anyone with this directory can admit and revoke nodes; keep a copy" + " in secure storage",
+        "anyone with this directory can admit and revoke nodes; keep a copy in secure storage",
         "store %s offline; you need it again only to replace an authority".formatted(root),
         "next, on Kubernetes: install the Helm chart; see docs/how-to/install.md",
         "next, without Kubernetes: selvedge enroll node --authority %s --manifests DIR --to DIR"

@@ -12,13 +12,13 @@ import picocli.CommandLine.Command;
 @Command(
     name = "enroll",
     description = {
-      "Create the keys for a new fabric and the credentials that its nodes" + " need to start.",
+      "Create the keys for a new fabric and the credentials that its nodes need to start.",
       "See docs/how-to/hosts.md for the full procedure."
     },
     footer = {
       "To create a new fabric, run these commands on a trusted host:",
       "  selvedge enroll root --to /media/usb/root",
-      "  selvedge enroll authority --fabric beijing --root /media/usb/root" + " --to authority",
+      "  selvedge enroll authority --fabric beijing --root /media/usb/root --to authority",
       "  selvedge enroll node --authority authority --manifests intent --to enrolled"
     },
     subcommands = {

@@ -38,8 +38,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "To enroll all nodes of a new fabric:",
       "  selvedge enroll node --authority authority --manifests intent --to enrolled",
-      "To add a node while the authority is running, on the cloud node that"
-          + " reads the manifests:",
+      "To add a node while the authority is running, on the cloud node that reads the manifests:",
       "  selvedge enroll node edge5 --authority /var/lib/selvedge/authority \\",
       "    --manifests /etc/selvedge/intent --from /var/lib/selvedge/node --to enrolled"
     })
@@ -50,7 +49,7 @@ final class EnrollNodeCommand extends CliCommand {
       arity = "0..*",
       paramLabel = "NAME",
       description =
-          "Nodes to enroll (default: all nodes in the manifests that are not" + " registered yet).")
+          "Nodes to enroll (default: all nodes in the manifests that are not registered yet).")
   private List<String> names = List.of();
 
   @Option(
@@ -78,9 +77,8 @@ final class EnrollNodeCommand extends CliCommand {
       names = "--journal",
       paramLabel = "URL",
       description =
-          "Location of the authority's journal (its event database), as"
-              + " in the setting selvedge.node.authority.journal (default: a"
-              + " file in the authority directory).")
+          "Location of the authority's journal (its event database), as in the setting"
+              + " selvedge.node.authority.journal (default: a file in the authority directory).")
   private @Nullable String journal;
 
   @Option(

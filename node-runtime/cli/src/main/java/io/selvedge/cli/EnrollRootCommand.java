@@ -43,7 +43,7 @@ final class EnrollRootCommand extends CliCommand {
             .formatted(directory, root.signer().key()),
         "keep a second copy of the root key; without the root key you cannot replace a"
             + " lost authority",
-        ("anyone with %s controls the fabric; store it offline after you" + " create the authority")
+        "anyone with %s controls the fabric; store it offline after you create the authority"
             .formatted(root.key()),
         "next: selvedge enroll authority --fabric NAME --root %s --to DIR".formatted(directory));
   }

@@ -36,9 +36,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "List nodes, tunnels, Communities, Services, pods and other objects. Without a kind,"
           + " lists all objects of the desired state.",
-      "The status is accepted, partly-accepted (a part of the object is ignored),"
-          + " last-good (the object is invalid and its last"
-          + " valid version stays in effect) or rejected."
+      "The status is accepted, partly-accepted (a part of the object is ignored), last-good (the"
+          + " object is invalid and its last valid version stays in effect) or rejected."
     },
     footer = {
       "  selvedge get nodes -o wide",

@@ -41,8 +41,7 @@ import picocli.CommandLine.Parameters;
       "Show the past events of a node, site, tunnel, service or Community, and the cause of each"
           + " event. Without a name, show the outages and the configuration changes of the whole"
           + " fabric.",
-      "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
-          + " 14:00, 10m (ago)."
+      "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday 14:00, 10m (ago)."
     },
     footer = {
       "  selvedge history --since 1d",
@@ -71,8 +70,7 @@ final class HistoryCommand extends CliCommand {
       names = "--kind",
       paramLabel = "KIND",
       description =
-          "Kind of object: node, site, tunnel,"
-              + " service, community, fabric, membership or policy.")
+          "Kind of object: node, site, tunnel, service, community, fabric, membership or policy.")
   private @Nullable String kind;
 
   @Option(

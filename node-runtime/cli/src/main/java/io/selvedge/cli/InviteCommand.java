@@ -35,8 +35,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "invite",
     description = {
-      "Create one-time invitations that let hosts join the fabric, and wait"
-          + " for the hosts to join.",
+      "Create one-time invitations that let hosts join the fabric, and wait for the hosts to join.",
       "The cloud node serves the join requests, so the invitations remain valid if you stop the"
           + " command."
     },
@@ -44,7 +43,7 @@ import picocli.CommandLine.Parameters;
       "Run this on the cloud node that reads the manifests:",
       "  selvedge invite edge9",
       "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org",
-      "To let the edges of a Kubernetes cluster join with their own service" + " account tokens:",
+      "To let the edges of a Kubernetes cluster join with their own service account tokens:",
       "  selvedge invite --tokens"
     })
 final class InviteCommand extends CliCommand {
@@ -63,8 +62,7 @@ final class InviteCommand extends CliCommand {
       paramLabel = "TIME",
       defaultValue = "1h",
       description =
-          "How long the invitations are valid, such as 30m, 12h or 2d (default:"
-              + " ${DEFAULT-VALUE}).")
+          "How long the invitations are valid, such as 30m, 12h or 2d (default: ${DEFAULT-VALUE}).")
   private String valid = "";
 
   @Option(
@@ -78,10 +76,9 @@ final class InviteCommand extends CliCommand {
   @Option(
       names = "--tokens",
       description =
-          "Print the command with which edge nodes join using Kubernetes"
-              + " service account tokens. The printed command contains no"
-              + " secret. With NAME, also allow the named revoked nodes to join"
-              + " again.")
+          "Print the command with which edge nodes join using Kubernetes service account tokens."
+              + " The printed command contains no secret. With NAME, also allow the named revoked"
+              + " nodes to join again.")
   private boolean tokens;
 
   @Mixin private DryRunOption dryRun;
@@ -138,9 +135,8 @@ final class InviteCommand extends CliCommand {
         ServiceAccountJoinSettings.of(settings, AuthoritySettings.of(settings).directories());
     if (tokenSettings == null) {
       throw CommandException.usage(
-          "token enrollment is disabled on this node; set"
-              + " selvedge.node.authority.tokens.accepted = on and restart the"
-              + " node");
+          "token enrollment is disabled on this node; set selvedge.node.authority.tokens.accepted ="
+              + " on and restart the node");
     }
     var issuer = issuer(settings, enrollment);
     for (var name : names) {
@@ -198,9 +194,8 @@ final class InviteCommand extends CliCommand {
     }
     return invited.hasJoined()
         ? "%s joined with key %.8s".formatted(name, invited.usedBy())
-        : ("%s sent a join request with key %.8s but never confirmed the"
-                + " response. If its host has no enrollment directory, run 'selvedge"
-                + " revoke %s' and invite it again")
+        : ("%s sent a join request with key %.8s but never confirmed the response. If its host has"
+                + " no enrollment directory, run 'selvedge revoke %s' and invite it again")
             .formatted(name, invited.usedBy(), name);
   }
 }

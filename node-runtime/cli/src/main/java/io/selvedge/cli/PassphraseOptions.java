@@ -49,6 +49,6 @@ final class PassphraseOptions {
         .map(console -> console.readPassword("Passphrase: "))
         .orElseThrow(() ->
             new IOException(
-                "cannot prompt for a passphrase without a terminal;" + " use --passphrase-file"));
+                "cannot prompt for a passphrase without a terminal; use --passphrase-file"));
   }
 }

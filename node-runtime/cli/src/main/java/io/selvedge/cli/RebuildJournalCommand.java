@@ -43,9 +43,8 @@ final class RebuildJournalCommand extends CliCommand {
       required = true,
       paramLabel = "DATA_DIR",
       description =
-          "Data directory (data-dir) of a node to read records from."
-              + " Prefer a connector, because an edge stores only some of the"
-              + " records. Can be repeated.")
+          "Data directory (data-dir) of a node to read records from. Prefer a connector, because an"
+              + " edge stores only some of the records. Can be repeated.")
   private List<Path> from = List.of();
 
   @Option(
@@ -66,15 +65,14 @@ final class RebuildJournalCommand extends CliCommand {
   @Option(
       names = "--new-key",
       description =
-          "Generate a new authority key because the private key is also lost."
-              + " Requires --root-key.")
+          "Generate a new authority key because the private key is also lost. Requires --root-key.")
   private boolean newKey;
 
   @Option(
       names = "--root-key",
       paramLabel = "FILE",
       description =
-          "File with the offline root's private key, used to authorize the new" + " authority key.")
+          "File with the offline root's private key, used to authorize the new authority key.")
   private @Nullable Path rootKey;
 
   @Mixin private DryRunOption dryRun;
@@ -94,10 +92,9 @@ final class RebuildJournalCommand extends CliCommand {
     var rebuilt = rebuilder.rebuild(authority == null ? null : RecordPublicKey.ofHex(authority));
     if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
       throw CommandException.usage(
-          ("the records may be incomplete: all of them are within the scope of edge"
-                  + " %s, and an edge stores only part of the fabric's records, so"
-                  + " other nodes may be missing. Add --from with the data-dir of a"
-                  + " connector, or confirm with --whole")
+          ("the records may be incomplete: all of them are within the scope of edge %s, and an edge"
+                  + " stores only part of the fabric's records, so other nodes may be missing. Add"
+                  + " --from with the data-dir of a connector, or confirm with --whole")
               .formatted(rebuilt.narrow()));
     }
     if (dryRun.isSet()) {
@@ -114,7 +111,7 @@ final class RebuildJournalCommand extends CliCommand {
     var updated = successor == null ? rebuilder : rebuilder.install(successor);
     CommandResultPrinter.print(
         out(),
-        ("wrote %,d events to journal %s: %d nodes, %d Communities and" + " services, epoch %d")
+        "wrote %,d events to journal %s: %d nodes, %d Communities and services, epoch %d"
             .formatted(
                 events,
                 location.journal(),
@@ -135,8 +132,7 @@ final class RebuildJournalCommand extends CliCommand {
     boolean keyExists = Files.exists(location.key());
     if (newKey && rootKey == null) {
       throw CommandException.usage(
-          "--new-key requires --root-key FILE, because the root key must"
-              + " authorize the new key");
+          "--new-key requires --root-key FILE, because the root key must authorize the new key");
     }
     if (newKey && keyExists) {
       throw CommandException.usage(
@@ -146,9 +142,8 @@ final class RebuildJournalCommand extends CliCommand {
     }
     if (!newKey && !keyExists) {
       throw CommandException.usage(
-          ("%s is missing; restore the authority's key to that path or, if"
-                  + " the key is permanently lost, add --new-key and --root-key"
-                  + " FILE")
+          ("%s is missing; restore the authority's key to that path or, if the key is permanently"
+                  + " lost, add --new-key and --root-key FILE")
               .formatted(location.key()));
     }
   }
@@ -164,8 +159,7 @@ final class RebuildJournalCommand extends CliCommand {
             + " use the record",
         "changes to nodes that already have an admission record (grant) may not take"
             + " effect until the lost key is retired",
-        "until the lost key is retired, nodes still trust any record that" + " is signed with it",
-        "when `selvedge status` shows that the nodes have settled, run:"
-            + " selvedge authority retire");
+        "until the lost key is retired, nodes still trust any record that is signed with it",
+        "when `selvedge status` shows that the nodes have settled, run: selvedge authority retire");
   }
 }

@@ -82,12 +82,11 @@ final class RetireAuthorityCommand extends CliCommand {
     var orphaned = retirement.orphanedNodes();
     if (orphaned.contains(location.node())) {
       throw CommandException.usage(
-          ("cannot retire this authority: it issued the only grant of %s (a grant is a"
-                  + " node's admission record), so that node could not start again"
-                  + " and the fabric could no longer be managed. First replace the"
-                  + " key with 'selvedge authority rebuild --new-key' and start the"
-                  + " node. Retire the old key after the new authority has published"
-                  + " its records")
+          ("cannot retire this authority: it issued the only grant of %s (a grant is a node's"
+                  + " admission record), so that node could not start again and the fabric could no"
+                  + " longer be managed. First replace the key with 'selvedge authority rebuild"
+                  + " --new-key' and start the node. Retire the old key after the new authority has"
+                  + " published its records")
               .formatted(location.node()));
     }
     if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
@@ -97,9 +96,8 @@ final class RetireAuthorityCommand extends CliCommand {
               .formatted(
                   orphaned.isEmpty()
                       ? "no authority would be left to admit or revoke nodes"
-                      : ("%d nodes have no admission record (grant) from"
-                              + " another authority and would lose their"
-                              + " tunnels (%s)")
+                      : ("%d nodes have no admission record (grant) from another authority and"
+                              + " would lose their tunnels (%s)")
                           .formatted(orphaned.size(), Texts.first(orphaned, MAX_LISTED_NODES))));
     }
   }

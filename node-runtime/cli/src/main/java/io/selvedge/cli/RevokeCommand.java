@@ -39,12 +39,11 @@ import picocli.CommandLine.Parameters;
     name = "revoke",
     description = {
       "Permanently revoke the keys of a node across the whole fabric.",
-      "Other nodes close their tunnels to the revoked node and reject its records as soon"
-          + " as they receive the revocation. Its name and addresses stay reserved for"
-          + " a replacement host."
+      "Other nodes close their tunnels to the revoked node and reject its records as soon as they"
+          + " receive the revocation. Its name and addresses stay reserved for a replacement host."
     },
     footer = {
-      "Run this on the cloud node that reads the manifests, with a node name" + " or a key prefix:",
+      "Run this on the cloud node that reads the manifests, with a node name or a key prefix:",
       "  selvedge revoke edge9",
       "  selvedge revoke 3f0a91c2 --yes",
       "To sign a revocation now, and use it later on any node without the cloud:",
@@ -108,8 +107,7 @@ final class RevokeCommand extends CliCommand {
           "to let a host join under this name, run: selvedge invite " + name);
     }
     return done(
-        ("revoked key %.8s of %s; each node disconnects from %s when it"
-                + " receives the revocation")
+        "revoked key %.8s of %s; each node disconnects from %s when it receives the revocation"
             .formatted(key, name, name),
         nextSteps(target));
   }
@@ -226,19 +224,17 @@ final class RevokeCommand extends CliCommand {
     var nextSteps = new ArrayList<String>();
     if (node.roles().contains(Role.CLOUD)) {
       nextSteps.add(
-          "the revoked node also had the authority's key; if that key may"
-              + " be compromised, replace the authority (see"
-              + " docs/how-to/back-up-and-restore.md)");
+          "the revoked node also had the authority's key; if that key may be compromised, replace"
+              + " the authority (see docs/how-to/back-up-and-restore.md)");
     }
     if (node.roles().contains(Role.CONNECTOR)) {
       nextSteps.add(
-          "the revoked node was a connector; edges without another"
-              + " connector cannot reach the cloud and receive the revocation"
-              + " only from neighboring nodes");
+          "the revoked node was a connector; edges without another connector cannot reach the cloud"
+              + " and receive the revocation only from neighboring nodes");
     }
     nextSteps.add("to see which nodes have not received the revocation yet, run: selvedge doctor");
     nextSteps.add(
-        ("to let this host or another join as %s with new keys, run:" + " selvedge invite %s")
+        "to let this host or another join as %s with new keys, run: selvedge invite %s"
             .formatted(node.name(), node.name()));
     nextSteps.add(
         "to remove the node completely, remove it from its Communities, and then delete its Node");

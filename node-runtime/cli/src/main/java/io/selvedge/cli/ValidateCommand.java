@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "validate",
     description = {
-      "Check manifests and print each error with its file, line, field and" + " suggested fix.",
+      "Check manifests and print each error with its file, line, field and suggested fix.",
       "With --config, also check the given manifests against the authority's manifests."
           + " Without a PATH, check only the authority's manifests."
     },

@@ -279,8 +279,7 @@ public record ProposedManifestChange(
                   + reason);
       case IntentResult.Rejected(var before) ->
           throw CommandException.refused(
-              "the change cannot take effect until these existing"
-                  + " errors are fixed:"
+              "the change cannot take effect until these existing errors are fixed:"
                   + lines(before));
       case IntentResult.Loaded loaded -> loaded;
     };

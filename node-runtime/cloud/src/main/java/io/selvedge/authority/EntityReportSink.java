@@ -35,6 +35,6 @@ public record EntityReportSink(EntityClient entities, InstantSource clock) imple
         .thenApply(outcome ->
             Objects.requireNonNull(
                 outcome.receipt(),
-                "internal error: the authority did not acknowledge a" + " node's status report"));
+                "internal error: the authority did not acknowledge a node's status report"));
   }
 }

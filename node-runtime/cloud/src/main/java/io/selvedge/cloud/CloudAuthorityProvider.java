@@ -154,8 +154,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
           Files.isDirectory(serviceAccount) ? settings.getString("pod-selector") : "");
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException(
-          "selvedge.node.bootstrap.contact-points must be a list of"
-              + " fabric addresses: "
+          "selvedge.node.bootstrap.contact-points must be a list of fabric addresses: "
               + invalid.getMessage(),
           invalid);
     }
@@ -170,10 +169,9 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
       var key = RecordSigningKeyFile.read(file).key();
       if (!view.isAuthority(key) || view.isRevoked(key)) {
         throw new IOException(
-            ("%s contains the key %.8s, which the nodes do not trust as"
-                    + " an authority key, at least not yet: replace it with the"
-                    + " authority key from the cloud node that publishes the"
-                    + " records")
+            ("%s contains the key %.8s, which the nodes do not trust as an authority key, at least"
+                    + " not yet: replace it with the authority key from the cloud node that"
+                    + " publishes the records")
                 .formatted(file, key));
       }
     }

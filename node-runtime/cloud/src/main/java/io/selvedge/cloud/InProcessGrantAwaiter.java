@@ -52,9 +52,8 @@ final class InProcessGrantAwaiter implements GrantAwaiter {
       throw new TimeoutException();
     } catch (ExecutionException | TimeoutException undecided) {
       throw new IOException(
-          "timed out waiting for the authority to grant or revoke the"
-              + " node's keys: run 'selvedge status' on the cloud node that"
-              + " runs the authority, then retry",
+          "timed out waiting for the authority to grant or revoke the node's keys: run 'selvedge"
+              + " status' on the cloud node that runs the authority, then retry",
           undecided);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

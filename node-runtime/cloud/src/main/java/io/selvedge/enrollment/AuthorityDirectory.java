@@ -134,10 +134,9 @@ public record AuthorityDirectory(Path path) {
     AtomicFile.writeSecret(path.resolve(CA_CERTIFICATE), issuer.certificatePem());
     AtomicFile.writeSecret(path.resolve(CA_KEY), issuer.keyPem());
     return List.of(
-        ("the CA for node certificates was lost, so a new CA was created."
-                + " Existing nodes cannot query nodes that join under the new CA. If"
-                + " you have copies of %s and %s, put them in %s before you start the"
-                + " node; see docs/how-to/back-up-and-restore.md")
+        ("the CA for node certificates was lost, so a new CA was created. Existing nodes cannot"
+                + " query nodes that join under the new CA. If you have copies of %s and %s, put"
+                + " them in %s before you start the node; see docs/how-to/back-up-and-restore.md")
             .formatted(CA_KEY, CA_CERTIFICATE, path));
   }
 
@@ -289,9 +288,8 @@ public record AuthorityDirectory(Path path) {
   public void certify(Path enrollmentDir, NodeGrant grant) throws IOException {
     if (new CaRollover(this).step() != CaRollover.RolloverStep.NONE) {
       throw new IOException(
-          "a CA rollover is in progress and will issue this node's"
-              + " certificate; run 'selvedge authority rollover' to see its"
-              + " progress");
+          "a CA rollover is in progress and will issue this node's certificate; run 'selvedge"
+              + " authority rollover' to see its progress");
     }
     EnrollmentDirectoryBuilder.replaceCertificate(
         enrollmentDir, certificate(grant), issuer().certificate());

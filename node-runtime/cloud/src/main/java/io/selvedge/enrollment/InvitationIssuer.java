@@ -65,8 +65,7 @@ public record InvitationIssuer(
               ? ("%s has already used its invitation, but has not confirmed that it finished"
                       + " joining; run the same 'selvedge join' command on its host again")
                   .formatted(node)
-              : ("%s is already enrolled; to let it join again, first"
-                      + " run 'selvedge revoke %s'")
+              : "%s is already enrolled; to let it join again, first run 'selvedge revoke %s'"
                   .formatted(node, node));
     }
   }

@@ -51,9 +51,8 @@ public record InvitationState(
     }
     if (usedBy != null && !usedBy.equals(key)) {
       throw new JoinRejectedException(
-          ("this invitation was already used by a host with key %.8s. If"
-                  + " that host is not yours, run 'selvedge revoke %s'. Then invite"
-                  + " %s again")
+          ("this invitation was already used by a host with key %.8s. If that host is not yours,"
+                  + " run 'selvedge revoke %s'. Then invite %s again")
               .formatted(usedBy, node, node));
     }
     return new InvitationState(node, secretHash, until, key, hasJoined);

@@ -84,9 +84,8 @@ public final class JoinRequestHandler {
         && !current.recordKey().equals(request.recordKey())
         && enrollment.effectiveIntent().fabric().connectors().containsKey(request.node())) {
       throw new JoinRejectedException(
-          ("connector %s has already joined with other keys; restore /etc/selvedge on"
-                  + " its host, or run 'selvedge revoke %1$s' and 'selvedge"
-                  + " invite --tokens %1$s'")
+          ("connector %s has already joined with other keys; restore /etc/selvedge on its host, or"
+                  + " run 'selvedge revoke %1$s' and 'selvedge invite --tokens %1$s'")
               .formatted(request.node()));
     }
   }
@@ -177,9 +176,8 @@ public final class JoinRequestHandler {
         .filter(invitation -> invitation.matchesSecret(request.secret()))
         .orElseThrow(() ->
             new JoinRejectedException(
-                ("no invitation for %s matches this secret; it may"
-                        + " be mistyped, meant for another node, replaced or"
-                        + " revoked. Invite the node again")
+                ("no invitation for %s matches this secret; it may be mistyped, meant for another"
+                        + " node, replaced or revoked. Invite the node again")
                     .formatted(request.node())));
   }
 

@@ -78,10 +78,9 @@ record JoinTokenHistory(String node, List<TokenUse> uses) {
           return this;
         }
         throw new JoinRejectedException(
-            ("this token was already used at %s by a host with key %.8s."
-                    + " If that host is not yours, run 'selvedge revoke %s'."
-                    + " Otherwise delete the pod, so that its replacement gets a"
-                    + " new token")
+            ("this token was already used at %s by a host with key %.8s. If that host is not yours,"
+                    + " run 'selvedge revoke %s'. Otherwise delete the pod, so that its replacement"
+                    + " gets a new token")
                 .formatted(use.at(), use.key(), node));
       }
     }

@@ -88,9 +88,8 @@ public record NodeEnrollment(
     var fabric = intent.fabric().cluster();
     if (!fabric.equals(authority.fabric())) {
       throw new IOException(
-          ("the Fabric in %s is named %s, but authority %s belongs to"
-                  + " fabric %s; use the manifests of that fabric, or create an"
-                  + " authority for %s")
+          ("the Fabric in %s is named %s, but authority %s belongs to fabric %s; use the manifests"
+                  + " of that fabric, or create an authority for %s")
               .formatted(manifests, fabric, authority.path(), authority.fabric(), fabric));
     }
     return intent;
@@ -111,9 +110,8 @@ public record NodeEnrollment(
       case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
       case IntentResult.Rejected _ when manifests.equals(authority.path()) ->
           throw new IOException(
-              "the authority has not yet accepted a valid set of"
-                  + " Fabric, Node and Community objects from the cluster;"
-                  + " run 'selvedge status' to see the errors");
+              "the authority has not yet accepted a valid set of Fabric, Node and Community objects"
+                  + " from the cluster; run 'selvedge status' to see the errors");
       case IntentResult.Rejected(var errors) -> throw OfflineGrantAwaiter.manifestError(errors);
     };
   }

@@ -60,9 +60,8 @@ public record OfflineGrantAwaiter(
     } catch (IOException failure) {
       if (failure.getCause() instanceof JournalException cause && cause.isInUse()) {
         throw new IOException(
-            "the authority is running and has locked its journal (event database);"
-                + " add --from DIR, where DIR is the data directory of the"
-                + " cloud node that runs the authority",
+            "the authority is running and has locked its journal (event database); add --from DIR,"
+                + " where DIR is the data directory of the cloud node that runs the authority",
             failure);
       }
       throw failure;

@@ -33,10 +33,9 @@ public record OnlineGrantAwaiter(Path dataDir, Duration timeout) implements Gran
       }
       if (System.nanoTime() - deadline > 0) {
         throw new IOException(
-            ("the authority did not publish the expected records within"
-                    + " %d s; check in the log of its cloud node that the"
-                    + " authority reads the directories %s and %s, then run the"
-                    + " command again")
+            ("the authority did not publish the expected records within %d s; check in the log of"
+                    + " its cloud node that the authority reads the directories %s and %s, then run"
+                    + " the command again")
                 .formatted(timeout.toSeconds(), directories.intent(), directories.registrations()));
       }
       pause();

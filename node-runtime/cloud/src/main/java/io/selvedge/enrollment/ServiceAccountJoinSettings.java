@@ -34,9 +34,8 @@ public record ServiceAccountJoinSettings(
     }
     if (directories == null || directories.cluster() == null) {
       throw new IllegalArgumentException(
-          "selvedge.node.authority.tokens.accepted requires"
-              + " intent.kubernetes; set intent.kubernetes, or disable tokens"
-              + " on this node");
+          "selvedge.node.authority.tokens.accepted requires intent.kubernetes; set"
+              + " intent.kubernetes, or disable tokens on this node");
     }
     var account = config.getString("authority.tokens.service-account");
     if (!account.matches("[^:]+:[^:]+")) {

@@ -28,9 +28,8 @@ public record ServiceAccountJoinValidator(
       new ServiceAccountJoinValidator(
           _ -> {
             throw new JoinRejectedException(
-                "token enrollment is disabled on this cloud node;"
-                    + " enable selvedge.node.authority.tokens.accepted in"
-                    + " its configuration");
+                "token enrollment is disabled on this cloud node; enable"
+                    + " selvedge.node.authority.tokens.accepted in its configuration");
           },
           _ -> null,
           () -> null);
@@ -52,8 +51,7 @@ public record ServiceAccountJoinValidator(
     var node = intent == null ? null : intent.nodes().get(token.node());
     if (node == null) {
       throw new IOException(
-          ("the authority has not accepted Node %s; check 'kubectl"
-                  + " describe node %1$s' and try again")
+          "the authority has not accepted Node %s; check 'kubectl describe node %1$s' and try again"
               .formatted(token.node()));
     }
 

@@ -61,9 +61,8 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
           OfflineAuthorityRunner.recordsFor(name, published));
     } catch (IllegalArgumentException untrusted) {
       throw new IOException(
-          ("nodes would not trust the grant (admission record) that authority %s"
-                  + " issued for %s; check that the trust bundle in its file '%s'"
-                  + " lists this authority")
+          ("nodes would not trust the grant (admission record) that authority %s issued for %s;"
+                  + " check that the trust bundle in its file '%s' lists this authority")
               .formatted(authority.path(), name, AuthorityDirectories.TRUST_FILE),
           untrusted);
     }
@@ -72,9 +71,8 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
 
   private static IOException alreadyRegistered(String name) {
     return new IOException(
-        ("%s is already registered; use its existing enrollment directory."
-                + " If that directory is lost or compromised, run 'selvedge revoke"
-                + " %s' and enroll the node again")
+        ("%s is already registered; use its existing enrollment directory. If that directory is"
+                + " lost or compromised, run 'selvedge revoke %s' and enroll the node again")
             .formatted(name, name));
   }
 }

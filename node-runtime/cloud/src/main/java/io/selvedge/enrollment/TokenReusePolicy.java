@@ -79,9 +79,8 @@ record TokenReusePolicy(Instant notBefore, Set<RecordPublicKey> harmless) {
       throws JoinRejectedException {
     if (!admits(revoked)) {
       throw new JoinRejectedException(
-          ("%s was revoked, so its tokens are rejected; make sure that its"
-                  + " kubelet credentials are not compromised, then run 'selvedge"
-                  + " invite --tokens %1$s'")
+          ("%s was revoked, so its tokens are rejected; make sure that its kubelet credentials are"
+                  + " not compromised, then run 'selvedge invite --tokens %1$s'")
               .formatted(token.node()));
     }
     if (token.issued().isBefore(notBefore)) {

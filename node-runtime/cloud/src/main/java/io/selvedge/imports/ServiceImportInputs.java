@@ -161,9 +161,8 @@ final class ServiceImportInputs {
             .toList();
     return working.stream().anyMatch(each -> isWithin(exportedAddress(each), shared))
         ? null
-        : ("none of its endpoints is a pod in a Community that is shared with another"
-                + " cluster: on the host cluster %s, add their edges or %s.connector"
-                + " to such a Community")
+        : ("none of its endpoints is a pod in a Community that is shared with another cluster: on"
+                + " the host cluster %s, add their edges or %s.connector to such a Community")
             .formatted(clusterSet.host(), own.name());
   }
 

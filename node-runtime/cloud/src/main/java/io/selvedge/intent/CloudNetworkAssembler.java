@@ -177,12 +177,10 @@ final class CloudNetworkAssembler {
                 cluster
                     .location()
                     .error(
-                        ("the connector uses address %s, which Calico may"
-                                + " also assign to a pod")
+                        "the connector uses address %s, which Calico may also assign to a pod"
                             .formatted(cluster.value().base()),
-                        "specify one cluster CIDR that contains all"
-                            + " IPPools, or a cluster CIDR whose first address is"
-                            + " outside the IPPools")));
+                        "specify one cluster CIDR that contains all IPPools, or a cluster CIDR"
+                            + " whose first address is outside the IPPools")));
   }
 
   private CloudNetwork truncateToFit(
@@ -197,16 +195,13 @@ final class CloudNetworkAssembler {
           fabric
               .location()
               .error(
-                  ("the cloud has %d pod prefixes and %d node addresses, which"
-                          + " do not fit in the fabric settings record (a"
-                          + " size-limited message to all nodes), so some of"
-                          + " them are not sent to edges")
+                  ("the cloud has %d pod prefixes and %d node addresses, which do not fit in the"
+                          + " fabric settings record (a size-limited message to all nodes), so some"
+                          + " of them are not sent to edges")
                       .formatted(pods.size(), hosts.size()),
-                  "narrow spec.nodeCIDRs.cloud in the Fabric to the cloud"
-                      + " hosts that edge pods must reach, and give the"
-                      + " cloud nodes adjacent pod CIDRs, which can be"
-                      + " merged, so that fewer addresses are sent to"
-                      + " edges"));
+                  "narrow spec.nodeCIDRs.cloud in the Fabric to the cloud hosts that edge pods must"
+                      + " reach, and give the cloud nodes adjacent pod CIDRs, which can be merged,"
+                      + " so that fewer addresses are sent to edges"));
     }
     while (size > MAX_BYTES) {
       size -=

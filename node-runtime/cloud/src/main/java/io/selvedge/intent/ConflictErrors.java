@@ -34,7 +34,7 @@ final class ConflictErrors {
     return new SourceLocation(source, 1, 1, "")
         .error(
             "no Fabric is declared",
-            "add a manifest with apiVersion selvedge.io/v1alpha1 and" + " kind Fabric");
+            "add a manifest with apiVersion selvedge.io/v1alpha1 and kind Fabric");
   }
 
   static ManifestError sameUid(OfNode node, OfNode before) {
@@ -66,10 +66,9 @@ final class ConflictErrors {
     return fabric
         .location()
         .error(
-            ("this Fabric would leave %s, declared at %s, without a" + " valid pod CIDR")
+            "this Fabric would leave %s, declared at %s, without a valid pod CIDR"
                 .formatted(node.title(), node.location().brief()),
-            "retain the clusterCIDRs and podPools that nodes use, or"
-                + " change those nodes first");
+            "retain the clusterCIDRs and podPools that nodes use, or change those nodes first");
   }
 
   static ManifestError sameAddress(ValueWithLocation<IpAddress> address, OfService before) {
@@ -95,8 +94,7 @@ final class ConflictErrors {
         .fabric()
         .location()
         .error(
-            ("%d %s an address outside the service CIDRs of"
-                    + " this Fabric, for example %s with %s")
+            "%d %s an address outside the service CIDRs of this Fabric, for example %s with %s"
                 .formatted(
                     services.size(),
                     services.size() == 1 ? "service has" : "services have",
@@ -173,7 +171,7 @@ final class ConflictErrors {
   static ManifestError unresolved(ValueWithLocation<String> host) {
     return host.location()
         .error(
-            ("host name %s does not resolve to an address that other" + " nodes can reach")
+            "host name %s does not resolve to an address that other nodes can reach"
                 .formatted(host.value()),
             "correct the host name, or check the DNS resolver of this host");
   }

@@ -50,8 +50,7 @@ record FabricCidrCheck(OfFabric fabric) {
                         nodes
                             + " in spec.nodeCIDRs overlaps a cluster CIDR, a"
                             + " service CIDR or the fabric CIDR",
-                        "in spec.nodeCIDRs, list only the ranges that"
-                            + " contain the nodes' host"
+                        "in spec.nodeCIDRs, list only the ranges that contain the nodes' host"
                             + " addresses")));
     return errors;
   }
@@ -81,9 +80,8 @@ record FabricCidrCheck(OfFabric fabric) {
           node.location()
               .error(
                   node.title() + " has no pod CIDR yet",
-                  "set spec.podCIDRs, for example to [10.244.1.0/24],"
-                      + " or wait until Kubernetes assigns a pod CIDR; an"
-                      + " edge gets its pod CIDR from spec.podPools if the"
+                  "set spec.podCIDRs, for example to [10.244.1.0/24], or wait until Kubernetes"
+                      + " assigns a pod CIDR; an edge gets its pod CIDR from spec.podPools if the"
                       + " Fabric defines any"));
     }
     if (fabric.cni() == Cni.CALICO && node.isEdge()) {
@@ -120,8 +118,7 @@ record FabricCidrCheck(OfFabric fabric) {
     return cidr.location()
         .error(
             "%s is outside the cluster CIDRs of the Fabric".formatted(cidr.value()),
-            "choose a range within a cluster CIDR, or extend"
-                + " spec.clusterCIDRs at "
+            "choose a range within a cluster CIDR, or extend spec.clusterCIDRs at "
                 + fabric.location().brief());
   }
 

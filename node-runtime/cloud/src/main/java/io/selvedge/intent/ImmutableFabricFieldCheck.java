@@ -59,7 +59,7 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
       return requested
           .location()
           .error(
-              ("the value is %s, but the fabric was created with %s," + " which cannot be changed")
+              "the value is %s, but the fabric was created with %s, which cannot be changed"
                   .formatted(requested.value(), own),
               "restore the original value, or enroll a new fabric, because this"
                   + " field is immutable");

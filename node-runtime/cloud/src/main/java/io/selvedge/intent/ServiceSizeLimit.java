@@ -56,9 +56,8 @@ final class ServiceSizeLimit {
     onFinding.accept(
         new UnservedAddressOrPort(
             "spec.ports",
-            ("only %d of %d endpoints are used, because the Service has %d"
-                    + " combinations of address, port and endpoint, and the"
-                    + " limit is %d")
+            ("only %d of %d endpoints are used, because the Service has %d combinations of address,"
+                    + " port and endpoint, and the limit is %d")
                 .formatted(limited.pods(), service.pods(), elements, MAX_ELEMENTS),
             "use fewer ports, NodePorts, external addresses or endpoints"));
     return limited;

@@ -78,9 +78,8 @@ final class SizeLimitedPolicies {
           each.declared()
               .location()
               .warning(
-                  ("the policies of namespace %s need more than %d bytes on each"
-                          + " node, so this policy allows nothing and"
-                          + " isolates all pods of the namespace")
+                  ("the policies of namespace %s need more than %d bytes on each node, so this"
+                          + " policy allows nothing and isolates all pods of the namespace")
                       .formatted(namespace, PolicySizeLimit.MAX_NAMESPACE_BYTES),
                   "delete or shorten policies of this namespace"));
     }

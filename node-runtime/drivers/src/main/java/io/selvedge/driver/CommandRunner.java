@@ -144,7 +144,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
       Thread.ofVirtual().name("command-input").start(() -> writeInput(process, input));
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new IOException(
-            ("command '%s' timed out after %s; check whether the host is" + " overloaded")
+            "command '%s' timed out after %s; check whether the host is overloaded"
                 .formatted(String.join(" ", command), timeout));
       }
       return new Output(process.exitValue(), awaitOutput(stdout), awaitOutput(stderr));
@@ -155,8 +155,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
       throw new IOException("failed to read the output of " + command, unread.getCause());
     } catch (TimeoutException stillOpen) {
       throw new IOException(
-          ("command '%s' exited, but one of its child processes still has"
-                  + " the output stream open")
+          "command '%s' exited, but one of its child processes still has the output stream open"
               .formatted(String.join(" ", command)),
           stillOpen);
     } finally {

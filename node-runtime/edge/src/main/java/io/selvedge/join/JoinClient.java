@@ -87,10 +87,9 @@ public final class JoinClient implements AutoCloseable {
         path,
         request.text(),
         failures ->
-            ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
-                    + " invite' is still running on the cloud node or that token joins"
-                    + " are enabled, and that this host can reach its port; then run the"
-                    + " command again")
+            ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge invite' is still"
+                    + " running on the cloud node or that token joins are enabled, and that this"
+                    + " host can reach its port; then run the command again")
                 .formatted(invitation.node(), failures));
   }
 

@@ -123,9 +123,8 @@ public record JoinResponse(
 
   private static IOException invalidResponse(String what) {
     return new IOException(
-        ("rejected the join response because it contains %s: on the inviting"
-                + " cloud node, check that the authority's directory belongs to this"
-                + " fabric")
+        ("rejected the join response because it contains %s: on the inviting cloud node, check that"
+                + " the authority's directory belongs to this fabric")
             .formatted(what));
   }
 }

@@ -59,9 +59,8 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     for (var state = status.policyState(); true; state = status.policyState()) {
       if (state.mode() == PolicyEnforcementState.Mode.FAILED || System.nanoTime() - deadline > 0) {
         throw new IOException(
-            "pods cannot start until the rules for network policies are installed;"
-                + " see the fault 'policy', or disable network policies in the"
-                + " Fabric");
+            "pods cannot start until the rules for network policies are installed; see the fault"
+                + " 'policy', or disable network policies in the Fabric");
       }
       if (state != PolicyEnforcementState.INITIAL
           && state.mode() != PolicyEnforcementState.Mode.NO_PODS) {

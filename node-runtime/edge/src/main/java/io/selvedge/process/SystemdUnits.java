@@ -55,9 +55,8 @@ public record SystemdUnits(Path root) {
         .findFirst()
         .ifPresent(word -> {
           throw CommandException.usage(
-              ("the path '%s' contains a character that is special to"
-                      + " systemd or the shell: use only letters, digits and /"
-                      + " . _ -")
+              ("the path '%s' contains a character that is special to systemd or the shell: use"
+                      + " only letters, digits and / . _ -")
                   .formatted(word));
         });
     for (var unit : units(bootFilter, leases, command).entrySet()) {

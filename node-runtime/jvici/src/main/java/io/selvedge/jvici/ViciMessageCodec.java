@@ -80,7 +80,7 @@ final class ViciMessageCodec {
         case SECTION_END -> {
           if (depth == 0) {
             throw new ProtocolException(
-                "malformed VICI message: section end without a matching" + " section start");
+                "malformed VICI message: section end without a matching section start");
           }
           return message.build();
         }

@@ -60,7 +60,7 @@ public record AuthoritySettings(
     var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
     if (cluster != null && config.hasPath("intent.folder")) {
       throw new IllegalArgumentException(
-          "selvedge.node.intent sets both 'folder' and 'kubernetes';" + " remove one of them");
+          "selvedge.node.intent sets both 'folder' and 'kubernetes'; remove one of them");
     }
     return new AuthorityDirectories(
         cluster == null ? Path.of(required(config, "intent.folder")) : state,
@@ -74,7 +74,7 @@ public record AuthoritySettings(
     double limit = config.getDouble("authority.removal-limit");
     if (!(limit >= 0 && limit <= 1)) {
       throw new IllegalArgumentException(
-          ("invalid selvedge.node.authority.removal-limit %s: use a" + " fraction from 0 to 1")
+          "invalid selvedge.node.authority.removal-limit %s: use a fraction from 0 to 1"
               .formatted(limit));
     }
     var kinds =

@@ -71,7 +71,7 @@ public record RegistrationStore(Path directory) {
       return RegisteredNode.parse(BoundedFileReader.text(file, SecretFile.MAX_KEY_BYTES));
     } catch (IllegalArgumentException invalid) {
       throw new IOException(
-          ("invalid registration file %s: %s; remove the file and register" + " the node again")
+          "invalid registration file %s: %s; remove the file and register the node again"
               .formatted(file, invalid.getMessage()),
           invalid);
     }
@@ -85,9 +85,8 @@ public record RegistrationStore(Path directory) {
     var before = of(node);
     if (before.isRevocationPending()) {
       throw new IOException(
-          ("the revocation of the previous key of %s is still pending;"
-                  + " make sure that the authority is running, then run 'selvedge"
-                  + " revoke %s' again")
+          ("the revocation of the previous key of %s is still pending; make sure that the authority"
+                  + " is running, then run 'selvedge revoke %s' again")
               .formatted(node, node));
     }
     if (before.revoked().contains(keys.recordKey())) {

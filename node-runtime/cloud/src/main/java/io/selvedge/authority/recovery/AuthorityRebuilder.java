@@ -105,10 +105,9 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     var key = RecordSigningKeyFile.read(location.key()).key();
     if (!activeAuthorities(view()).contains(key)) {
       throw new IOException(
-          ("%s contains key %.8s, which nodes do not trust as an"
-                  + " authority. Replace it with the private key of %s or, if that"
-                  + " key is lost, move the file away and add --new-key and"
-                  + " --root-key FILE")
+          ("%s contains key %.8s, which nodes do not trust as an authority. Replace it with the"
+                  + " private key of %s or, if that key is lost, move the file away and add"
+                  + " --new-key and --root-key FILE")
               .formatted(location.key(), key, shortened(activeAuthorities(view()))));
     }
   }
@@ -238,9 +237,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
     if (others.size() != 1) {
       throw new IOException(
-          ("cannot determine the authority to retire: apart from the key"
-                  + " in %s, the trust bundle lists %d authorities %s; select one"
-                  + " with --authority")
+          ("cannot determine the authority to retire: apart from the key in %s, the trust bundle"
+                  + " lists %d authorities %s; select one with --authority")
               .formatted(location.key(), others.size(), others));
     }
     return others.getFirst();

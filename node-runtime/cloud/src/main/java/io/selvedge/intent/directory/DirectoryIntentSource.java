@@ -27,7 +27,7 @@ public final class DirectoryIntentSource implements IntentSource {
   public void start(Consumer<IntentSourceReadResult> listener) {
     if (watch != null) {
       throw new IllegalStateException(
-          "internal error: the watcher of the manifest directory has already been" + " started");
+          "internal error: the watcher of the manifest directory has already been started");
     }
     watch =
         DirectoryWatcher.start(

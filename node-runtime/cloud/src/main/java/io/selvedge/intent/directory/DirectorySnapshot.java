@@ -87,7 +87,7 @@ public sealed interface DirectorySnapshot {
           totalBytes += size;
           if (totalBytes > BYTES_MAX) {
             return new Unreadable(
-                ("%s contains more than %d MiB; remove the files" + " that are not needed")
+                "%s contains more than %d MiB; remove the files that are not needed"
                     .formatted(directory, BYTES_MAX >> 20));
           }
           try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
@@ -106,8 +106,6 @@ public sealed interface DirectorySnapshot {
       }
     }
     return new Unreadable(
-        directory
-            + " changed during every attempt to read it, or contains a broken"
-            + " symbolic link");
+        directory + " changed during every attempt to read it, or contains a broken symbolic link");
   }
 }

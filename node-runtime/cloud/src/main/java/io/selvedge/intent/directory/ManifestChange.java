@@ -52,7 +52,7 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
     var name = path.getFileName().toString();
     if (!ManifestDirectoryReader.isManifest(name)) {
       throw new IOException(
-          ("%s would be ignored: manifest files must be named *.yaml," + " *.yml or *.json")
+          "%s would be ignored: manifest files must be named *.yaml, *.yml or *.json"
               .formatted(path));
     }
     if (Files.size(path) > YamlField.LENGTH_MAX) {

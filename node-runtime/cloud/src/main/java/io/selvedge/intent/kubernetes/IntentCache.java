@@ -299,24 +299,20 @@ public final class IntentCache {
     var problem =
         switch (anomaly) {
           case MASS_DELETION ->
-              ("%d of %d objects were deleted at once; these nodes have lost"
-                      + " their Communities and cloud access, but their keys"
-                      + " are not revoked yet: %s")
+              ("%d of %d objects were deleted at once; these nodes have lost their Communities and"
+                      + " cloud access, but their keys are not revoked yet: %s")
                   .formatted(names.size(), objects.size(), list);
           case EMPTIED ->
-              "the API server lists no objects of this kind and may have lost its"
-                  + " data, so the last known state of these objects remains in"
-                  + " effect: "
+              "the API server lists no objects of this kind and may have lost its data, so the last"
+                  + " known state of these objects remains in effect: "
                   + list;
           case ROLLED_BACK ->
-              "the API server has lost changes, as after a restore"
-                  + " from backup, so the last known state of these objects"
-                  + " remains in effect: "
+              "the API server has lost changes, as after a restore from backup, so the last known"
+                  + " state of these objects remains in effect: "
                   + list;
           case VANISHED ->
-              "the API server no longer lists these policies, but their deletion was"
-                  + " not observed and the server may have been restored from"
-                  + " backup, so they remain in effect: "
+              "the API server no longer lists these policies, but their deletion was not observed"
+                  + " and the server may have been restored from backup, so they remain in effect: "
                   + list;
           case REAPPEARED ->
               "unexpected objects appeared on the API server, as"

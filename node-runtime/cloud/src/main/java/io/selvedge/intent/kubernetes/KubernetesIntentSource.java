@@ -134,7 +134,7 @@ public final class KubernetesIntentSource implements IntentSource {
       InstantSource monotonic) {
     if (thread != null) {
       throw new IllegalStateException(
-          "internal error: the watcher of the Kubernetes resources has already been" + " started");
+          "internal error: the watcher of the Kubernetes resources has already been started");
     }
     clock = monotonic;
     thread =

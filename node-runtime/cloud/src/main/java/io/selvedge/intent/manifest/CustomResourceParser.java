@@ -217,8 +217,7 @@ final class CustomResourceParser {
     if (workloads != null && !fromKubernetes) {
       onIgnored.accept(
           workloads.warning(
-              "is ignored, because the operator runs only if the"
-                  + " authority reads from Kubernetes",
+              "is ignored, because the operator runs only if the authority reads from Kubernetes",
               "remove the field"));
     }
     var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");

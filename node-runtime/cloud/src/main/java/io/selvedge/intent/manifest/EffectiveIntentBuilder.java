@@ -86,10 +86,9 @@ public final class EffectiveIntentBuilder {
   public Optional<String> damageReport() {
     return mayHaveLostObjects()
         ? Optional.of(
-            ("the stored copy of the network policies was damaged, so published"
-                    + " policies remain in effect even if the desired state"
-                    + " lacks them; check that no policy is missing, and then"
-                    + " delete %s")
+            ("the stored copy of the network policies was damaged, so published policies remain in"
+                    + " effect even if the desired state lacks them; check that no policy is"
+                    + " missing, and then delete %s")
                 .formatted(file.damageMarker()))
         : Optional.empty();
   }

@@ -68,9 +68,8 @@ public final class LastGoodObjectsFile {
         LOG.atError()
             .addKeyValue("error", Objects.requireNonNullElse(damage, path + " is incomplete"))
             .log(
-                "failed to read the last good manifests (the saved copy of the last"
-                    + " valid version); all manifests must be valid before"
-                    + " changes are applied");
+                "failed to read the last good manifests (the saved copy of the last valid version);"
+                    + " all manifests must be valid before changes are applied");
         reader = new LineReader();
       }
     }

@@ -51,7 +51,7 @@ public final class ManifestReader {
           new SourceLocation(file, 1, 1, "")
               .error(
                   "contains no objects",
-                  "delete the file if you want to remove the objects" + " that it contained");
+                  "delete the file if you want to remove the objects that it contained");
       // A blank file may be in the middle of being written, unlike a file with comments.
       rejections.add(
           new Rejection(

@@ -231,7 +231,7 @@ public final class NodeManifestParser {
           && !DidYouMean.suggestions(role, List.of("edge")).isEmpty()) {
         throw new ManifestException(
             label.getValue(),
-            "is not a role that Selvedge knows, so this node would be" + " treated as a cloud node",
+            "is not a role that Selvedge knows, so this node would be treated as a cloud node",
             DidYouMean.question(List.of(EDGE)));
       }
     }

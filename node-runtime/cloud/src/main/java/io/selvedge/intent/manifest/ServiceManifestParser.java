@@ -305,9 +305,7 @@ final class ServiceManifestParser {
     var address = ManifestValueParser.address(field.locatedText());
     if (!address.isRoutable()) {
       throw field.fault(
-          address
-              + " is a loopback, link-local or similar address that other hosts"
-              + " cannot reach",
+          address + " is a loopback, link-local or similar address that other hosts cannot reach",
           "use the endpoint's routable address");
     }
     return address;

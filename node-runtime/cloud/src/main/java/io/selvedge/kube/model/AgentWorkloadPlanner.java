@@ -124,9 +124,8 @@ final class AgentWorkloadPlanner {
                 Set.of(),
                 isSameRelease()
                     ? "waiting for Kubernetes to observe the updated DaemonSets"
-                    : "the agent image in the Fabric resource differs"
-                        + " from the image in the Helm release: change images"
-                        + " with 'helm upgrade'",
+                    : "the agent image in the Fabric resource differs from the image in the Helm"
+                        + " release: change images with 'helm upgrade'",
                 RolloutPhase.UPDATING);
     writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
     writes.addAll(sets);
@@ -212,9 +211,8 @@ final class AgentWorkloadPlanner {
     }
     if (joinConfig.joinEndpoint().isEmpty()) {
       notes.add(
-          "agents cannot join automatically: the cloud node that reads"
-              + " the intent needs a public address and the setting"
-              + " selvedge.node.authority.tokens.accepted = on");
+          "agents cannot join automatically: the cloud node that reads the intent needs a public"
+              + " address and the setting selvedge.node.authority.tokens.accepted = on");
     } else {
       maps.add(
           facts.ownedByFabric(

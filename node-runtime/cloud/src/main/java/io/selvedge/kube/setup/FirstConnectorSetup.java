@@ -178,8 +178,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
     var data = secrets.getFirst().path("data");
     if (data.has("root.key") || !FILES.stream().allMatch(data::has)) {
       throw invalidSecret(
-          "must contain the directory created by 'selvedge enroll"
-              + " authority', with the files "
+          "must contain the directory created by 'selvedge enroll authority', with the files "
               + String.join(", ", FILES));
     }
     var staged = SecretDirectory.begin(directory);

@@ -95,9 +95,8 @@ public final class TokenReviews
         && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
             .noneMatch(found.getMetadata().getLabels()::containsKey)) {
       throw new JoinRejectedException(
-          ("%s cannot join with a token because it is neither an edge nor"
-                  + " a cloud agent: label it %s or %s, or run 'selvedge invite"
-                  + " %1$s'")
+          ("%s cannot join with a token because it is neither an edge nor a cloud agent: label it"
+                  + " %s or %s, or run 'selvedge invite %1$s'")
               .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
     }
     return found == null ? null : found.getMetadata().getUid();
@@ -150,9 +149,8 @@ public final class TokenReviews
               + KubeApiConnectionConfig.describe(failed),
           null);
       throw new IOException(
-          "failed to verify the token with Kubernetes (see the cloud"
-              + " node's log): retry, or join with an invitation from 'selvedge"
-              + " invite'",
+          "failed to verify the token with Kubernetes (see the cloud node's log): retry, or join"
+              + " with an invitation from 'selvedge invite'",
           failed);
     } finally {
       permit.release();

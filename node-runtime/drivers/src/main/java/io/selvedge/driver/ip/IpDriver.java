@@ -200,7 +200,7 @@ public final class IpDriver implements Driver<IpResource> {
     for (var pods : podBridges) {
       if (IpJsonParser.isForeignBridge(links, pods)) {
         throw new IOException(
-            ("bridge %s is in use by the pods of another CNI network;" + " set cni.bridge")
+            "bridge %s is in use by the pods of another CNI network; set cni.bridge"
                     .formatted(pods.name())
                 + " to a different name, or remove that network");
       }

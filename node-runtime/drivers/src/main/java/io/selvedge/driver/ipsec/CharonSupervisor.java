@@ -426,8 +426,7 @@ public final class CharonSupervisor {
     boolean busy = running.isAlive() && process.sampleCpu().wasActiveSince(activity);
     if (busy && now - unresponsiveSince < BUSY_TIMEOUT.toNanos()) {
       throw new IOException(
-          ("the IKE daemon (pid %d) is running but does not respond; check"
-                      + " whether the host is")
+          "the IKE daemon (pid %d) is running but does not respond; check whether the host is"
                   .formatted(running.pid())
               + " overloaded");
     }
@@ -476,9 +475,8 @@ public final class CharonSupervisor {
 
   private static IOException kernelEspUnavailable(IOException cause) {
     return new IOException(
-        ("ipsec.backend is set to kernel, but kernel ESP is unavailable"
-                + " (%s); load the modules xfrm_interface, esp4 and esp6, or set"
-                + " ipsec.backend = auto")
+        ("ipsec.backend is set to kernel, but kernel ESP is unavailable (%s); load the modules"
+                + " xfrm_interface, esp4 and esp6, or set ipsec.backend = auto")
             .formatted(cause.getMessage()),
         cause);
   }

@@ -26,8 +26,7 @@ final class TunAccessCheck {
       assert tun.isOpen();
     } catch (IOException failure) {
       throw new IOException(
-          ("failed to open %s (%s); run 'modprobe tun', or give the"
-                  + " container access to the device")
+          "failed to open %s (%s); run 'modprobe tun', or give the container access to the device"
               .formatted(DEVICE_NODE, failure.getMessage()),
           failure);
     }
@@ -43,8 +42,7 @@ final class TunAccessCheck {
     try {
       if (mknod.waitFor() != 0) {
         throw new IOException(
-            ("%s does not exist and cannot be created (%s); give the"
-                    + " container access to the device")
+            "%s does not exist and cannot be created (%s); give the container access to the device"
                 .formatted(DEVICE_NODE, output));
       }
     } catch (InterruptedException stopped) {

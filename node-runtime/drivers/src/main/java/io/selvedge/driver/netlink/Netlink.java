@@ -107,7 +107,7 @@ public final class Netlink implements AutoCloseable {
             < 0) {
       close();
       throw new IOException(
-          "failed to open a netlink socket; check that the" + " process has CAP_NET_ADMIN");
+          "failed to open a netlink socket; check that the process has CAP_NET_ADMIN");
     }
     port = buffer.getInt(4);
     setOption(Libc.SOL_SOCKET, Libc.SO_SNDBUFFORCE, MAX_REQUEST_BYTES);

@@ -57,9 +57,8 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
    * setting the MAC address that the device already has.
    */
   private static final String ANNOUNCE =
-      "echo 1 >/proc/sys/net/ipv4/conf/$0/arp_notify;"
-          + " echo 1 >/proc/sys/net/ipv6/conf/$0/ndisc_notify;"
-          + " exec ip link set dev $0 address $1";
+      "echo 1 >/proc/sys/net/ipv4/conf/$0/arp_notify; echo 1"
+          + " >/proc/sys/net/ipv6/conf/$0/ndisc_notify; exec ip link set dev $0 address $1";
 
   private final CommandRunner host;
   private final BridgePortClient links;

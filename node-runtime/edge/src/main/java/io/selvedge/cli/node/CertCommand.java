@@ -67,8 +67,7 @@ final class CertCommand extends CommandGroup {
       Instant notAfter) {}
 
   @Command(
-      description =
-          "Show the node's certificate and the certificates of the CAs" + " that it trusts.",
+      description = "Show the node's certificate and the certificates of the CAs that it trusts.",
       footer = {"  selvedge cert view", "  selvedge cert view edge1.crt -o json"})
   int view(
       @Mixin NodeConfigOption node,
@@ -107,7 +106,7 @@ final class CertCommand extends CommandGroup {
       description = {
         "Verify the node's certificate. Checks that a trusted CA signed it,"
             + " that it is within its validity period,",
-        "and that it matches the node's key and fabric address. Exits with" + " 1 if a check fails."
+        "and that it matches the node's key and fabric address. Exits with 1 if a check fails."
       },
       footer = {"  selvedge cert verify", "  selvedge cert verify edge1.crt"})
   int verify(
@@ -140,9 +139,8 @@ final class CertCommand extends CommandGroup {
       if (!IkeKeys.ikeKey(certificate.getPublicKey()).equals(grant.ikeKey())
           || !hasAddress(certificate, grant.fabricAddress())) {
         problems.add(
-            "the certificate does not match the key and fabric address in this"
-                + " node's admission record (grant): join the node again with"
-                + " 'selvedge join'");
+            "the certificate does not match the key and fabric address in this node's admission"
+                + " record (grant): join the node again with 'selvedge join'");
       }
     }
     var subject = certificate.getSubjectX500Principal().getName();

@@ -39,13 +39,13 @@ import picocli.CommandLine.Parameters;
     description = {
       "Join this host to a fabric using an invitation. The private keys are"
           + " generated locally and never leave the host.",
-      "A configuration file is written next to the key directory unless it" + " already exists.",
+      "A configuration file is written next to the key directory unless it already exists.",
       "If the command is interrupted, run it again to resume."
     },
     footer = {
       "With the invitation that 'selvedge invite' printed on the cloud node:",
       "  selvedge join selvedge-join-bm9kZT1lZGdlOQ",
-      "Read the invitation from standard input, to hide it from other users" + " of this host:",
+      "Read the invitation from standard input, to hide it from other users of this host:",
       "  selvedge join -",
       "In a pod on an edge node, with the output of 'selvedge invite --tokens':",
       "  selvedge join selvedge-join-YXNrPTE5Mg --token-file /var/run/secrets/selvedge/token"
@@ -56,7 +56,7 @@ public final class JoinCommand extends CliCommand {
   @Parameters(
       paramLabel = "INVITATION",
       description =
-          "Invitation printed by 'selvedge invite', or '-' to read it from" + " standard input.")
+          "Invitation printed by 'selvedge invite', or '-' to read it from standard input.")
   private String token = "";
 
   @Option(
@@ -72,9 +72,8 @@ public final class JoinCommand extends CliCommand {
       names = "--token-file",
       paramLabel = "FILE",
       description =
-          "File with a Kubernetes service account token. The host joins"
-              + " as the Node that the token is bound to, unless it has already"
-              + " joined as that Node.")
+          "File with a Kubernetes service account token. The host joins as the Node that the token"
+              + " is bound to, unless it has already joined as that Node.")
   private @Nullable Path tokenFile;
 
   @Mixin private DryRunOption dryRun;
@@ -131,9 +130,8 @@ public final class JoinCommand extends CliCommand {
       return NodeIdentity.load(directory).grant();
     }
     throw CommandException.failed(
-        ("this host is already enrolled, because %s exists: if the node's"
-                + " keys were revoked, remove that directory and run the command"
-                + " again")
+        ("this host is already enrolled, because %s exists: if the node's keys were revoked, remove"
+                + " that directory and run the command again")
             .formatted(directory));
   }
 
@@ -145,9 +143,8 @@ public final class JoinCommand extends CliCommand {
     var next = new ArrayList<String>();
     if (cloud) {
       next.add(
-          ("a cloud node also needs the authority's key, which invitations"
-                  + " do not include: copy authority.key from another cloud node to"
-                  + " %s over a secure channel")
+          ("a cloud node also needs the authority's key, which invitations do not include: copy"
+                  + " authority.key from another cloud node to %s over a secure channel")
               .formatted(directory));
     }
     var config = config();

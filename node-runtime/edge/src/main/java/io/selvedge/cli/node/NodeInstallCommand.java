@@ -25,9 +25,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "install",
     description = {
-      "Install the systemd units that start the node agent at boot. Also"
-          + " installs a boot-time firewall that is loaded before the network or"
-          + " any pod starts,",
+      "Install the systemd units that start the node agent at boot. Also installs a boot-time"
+          + " firewall that is loaded before the network or any pod starts,",
       "so pod traffic never leaves the host unencrypted. Nothing is started:"
           + " reboot, or run the printed commands."
     },
@@ -47,9 +46,8 @@ final class NodeInstallCommand extends CliCommand {
       paramLabel = "DIR",
       defaultValue = "/",
       description = {
-        "Install into the root directory of an offline host, such as a"
-            + " mounted image. It must contain all files that the configuration"
-            + " refers to,",
+        "Install into the root directory of an offline host, such as a mounted image. It must"
+            + " contain all files that the configuration refers to,",
         "and have the JVM and the Selvedge jars at the same paths as this host."
       })
   private Path root = LOCAL_ROOT;
@@ -86,8 +84,7 @@ final class NodeInstallCommand extends CliCommand {
     if (root.equals(LOCAL_ROOT)) {
       return done(
           result,
-          "to start it now: systemctl daemon-reload && systemctl start selvedge-filter"
-              + " selvedge",
+          "to start it now: systemctl daemon-reload && systemctl start selvedge-filter selvedge",
           "to check its status: systemctl status selvedge");
     }
     return done(

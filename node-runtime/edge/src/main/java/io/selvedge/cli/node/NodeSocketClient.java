@@ -34,7 +34,7 @@ public final class NodeSocketClient implements FabricQueryClient {
       names = "--config",
       paramLabel = "FILE",
       description =
-          "Configuration file of the local node to query (default:" + " /etc/selvedge/node.conf).")
+          "Configuration file of the local node to query (default: /etc/selvedge/node.conf).")
   private @Nullable Path config;
 
   @Option(
@@ -139,8 +139,7 @@ public final class NodeSocketClient implements FabricQueryClient {
     } catch (ConnectException unreachable) {
       throw new CommandException(
           ExitCode.UNREACHABLE,
-          ("cannot connect to %s: check that the node agent is running and"
-                  + " that you are root (%s)")
+          "cannot connect to %s: check that the node agent is running and that you are root (%s)"
               .formatted(socket, unreachable.getMessage()),
           unreachable);
     }

@@ -25,8 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "uninstall",
     description = {
-      "Remove Selvedge from this host. Deletes its tunnels, systemd units,"
-          + " network interfaces,",
+      "Remove Selvedge from this host. Deletes its tunnels, systemd units, network interfaces,",
       "routes, firewall rules and CNI conflist, and restores the sysctls."
           + " Running pods lose their network.",
       "Keys and records are kept unless you pass --purge. Stop the node agent first."
@@ -43,9 +42,8 @@ final class NodeUninstallCommand extends CliCommand {
   @Option(
       names = "--purge",
       description =
-          "Also delete the node's keys, records and configuration. Fails"
-              + " on the cloud node that stores the fabric's authority, whose"
-              + " directory is never deleted.")
+          "Also delete the node's keys, records and configuration. Fails on the cloud node that"
+              + " stores the fabric's authority, whose directory is never deleted.")
   private boolean purge;
 
   @Override
@@ -72,8 +70,7 @@ final class NodeUninstallCommand extends CliCommand {
         next.add(purge(settings));
       } else {
         next.add(
-            ("%s and %s were kept for a later 'selvedge node install';"
-                    + " use --purge to delete them")
+            "%s and %s were kept for a later 'selvedge node install'; use --purge to delete them"
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
     }

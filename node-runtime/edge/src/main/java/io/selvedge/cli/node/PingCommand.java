@@ -48,7 +48,7 @@ public final class PingCommand extends CliCommand {
       names = {"-c", "--count"},
       paramLabel = "N",
       description =
-          "Number of pings, at most 20, sent at five per second (default:" + " ${DEFAULT-VALUE}).")
+          "Number of pings, at most 20, sent at five per second (default: ${DEFAULT-VALUE}).")
   private int count = 5;
 
   @Mixin private NamespaceOption namespace;

@@ -21,8 +21,7 @@ final class RequireStoppedAgentOptions extends NodeConfigOption {
       paramLabel = "TIME",
       converter = DurationArgument.TimeoutConverter.class,
       description =
-          "Time to wait for a stopping node agent to exit, such as 30s (default:"
-              + " do not wait).")
+          "Time to wait for a stopping node agent to exit, such as 30s (default: do not wait).")
   private Duration timeout = Duration.ZERO;
 
   /**

@@ -24,9 +24,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "resolve",
     description = {
-      "Resolve a name with a node's DNS server and explain the response."
-          + " Shows which DNS rule produced the answer, and why any service"
-          + " endpoints were left out.",
+      "Resolve a name with a node's DNS server and explain the response. Shows which DNS rule"
+          + " produced the answer, and why any service endpoints were left out.",
       "Exits with 1 if the response has no records, or if the node's pods cannot"
           + " reach the DNS server."
     },
@@ -55,9 +54,8 @@ public final class ResolveCommand extends CliCommand {
       names = "--from",
       paramLabel = "NODE|POD",
       description =
-          "Node whose DNS server resolves the name (default: the node"
-              + " that this command connects to). You can also give a pod on"
-              + " that node, by name or IP address.")
+          "Node whose DNS server resolves the name (default: the node that this command connects"
+              + " to). You can also give a pod on that node, by name or IP address.")
   private @Nullable String from;
 
   @Mixin private NamespaceOption namespace;

@@ -47,7 +47,7 @@ public final class RunNodeCommand extends CliCommand {
   @Option(
       names = "--print",
       description = {
-        "Print the JVM command line that starts the agent, one argument per" + " line, and exit.",
+        "Print the JVM command line that starts the agent, one argument per line, and exit.",
         "The launcher script and 'selvedge node install' use the same command line."
       })
   private boolean print;

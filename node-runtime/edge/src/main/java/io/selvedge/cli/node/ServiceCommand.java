@@ -26,10 +26,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "service",
     description = {
-      "Show which pods receive a node's connections to a Kubernetes service."
-          + " Also shows the topology rule that selected these endpoints and why"
-          + " the",
-      "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
+      "Show which pods receive a node's connections to a Kubernetes service. Also shows the"
+          + " topology rule that selected these endpoints and why the",
+      "other endpoints were not selected. Exits with 1 if a port has no usable endpoint."
     },
     footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
 public final class ServiceCommand extends CliCommand {
@@ -42,9 +41,8 @@ public final class ServiceCommand extends CliCommand {
       names = "--from",
       paramLabel = "NODE|POD",
       description =
-          "Node from which the connections originate (default: the node"
-              + " that this command connects to). You can also give a pod on"
-              + " that node, by name or IP address.")
+          "Node from which the connections originate (default: the node that this command connects"
+              + " to). You can also give a pod on that node, by name or IP address.")
   private @Nullable String from;
 
   @Mixin private NamespaceOption namespace;

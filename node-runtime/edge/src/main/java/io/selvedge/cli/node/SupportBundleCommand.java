@@ -42,9 +42,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "support-bundle",
     description = {
-      "Collect diagnostic data from this host in a zip file. Includes the"
-          + " node's status, configuration, logs, routes, firewall rules and"
-          + " tunnels.",
+      "Collect diagnostic data from this host in a zip file. Includes the node's status,"
+          + " configuration, logs, routes, firewall rules and tunnels.",
       "The file contains IP addresses and node names, but no keys, passwords,"
           + " tokens or invitations."
     },

@@ -35,9 +35,8 @@ final class SwanctlCommand implements Callable<Integer> {
   @Option(
       names = "--direct",
       description =
-          "Use the IKE daemon that handles an edge node's direct tunnels"
-              + " to other nodes (default: the daemon for tunnels to"
-              + " connectors).")
+          "Use the IKE daemon that handles an edge node's direct tunnels to other nodes (default:"
+              + " the daemon for tunnels to connectors).")
   private boolean direct;
 
   @Option(

@@ -67,9 +67,7 @@ public final class HostInstaller {
         .findFirst()
         .orElseThrow(() ->
             new IllegalArgumentException(
-                enrollment
-                    + " does not contain the fabric's settings; enroll"
-                    + " the node again"));
+                enrollment + " does not contain the fabric's settings; enroll the node again"));
   }
 
   /**

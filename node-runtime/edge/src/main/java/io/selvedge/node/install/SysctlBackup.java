@@ -50,7 +50,7 @@ public record SysctlBackup(Path dataDir) {
     } catch (IOException failed) {
       LoggerFactory.getLogger(SysctlBackup.class)
           .warn(
-              "failed to back up the sysctls, so an uninstall will" + " not restore them: {}",
+              "failed to back up the sysctls, so an uninstall will not restore them: {}",
               failed.toString());
     }
   }

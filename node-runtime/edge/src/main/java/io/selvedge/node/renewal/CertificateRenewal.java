@@ -37,7 +37,7 @@ public record CertificateRenewal(X509Certificate certificate, List<X509Certifica
         || trusted.size() > 2
         || !Certificates.isIssuedBy(certificate, trusted.getFirst())) {
       throw new IllegalArgumentException(
-          "a renewal must contain the certificate's issuing CA and at" + " most one other CA");
+          "a renewal must contain the certificate's issuing CA and at most one other CA");
     }
   }
 

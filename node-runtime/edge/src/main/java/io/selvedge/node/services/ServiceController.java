@@ -287,8 +287,7 @@ public final class ServiceController {
       return true;
     } catch (IOException failed) {
       LOG.debug(
-          "failed to apply an incremental change to the service table; resyncing"
-              + " the whole table",
+          "failed to apply an incremental change to the service table; resyncing the whole table",
           failed);
       return false;
     }

@@ -119,8 +119,7 @@ public record DnsSettings(
     var inet = address.toInetAddress();
     if (!address.isRoutable() && (address.isV6() || !inet.isLinkLocalAddress())) {
       throw new IllegalArgumentException(
-          ("pods cannot send DNS queries to %s: use an address such as"
-                  + " 169.254.25.10 or fd00::25:10")
+          "pods cannot send DNS queries to %s: use an address such as 169.254.25.10 or fd00::25:10"
               .formatted(text));
     }
     return address;
@@ -134,13 +133,12 @@ public record DnsSettings(
           forward.getStringList("to").stream().map(ResolvConfReader::parse).distinct().toList();
       if (zone.isIn(zones.domain()) || zone.isIn(DomainName.parse("svc.global"))) {
         throw new IllegalArgumentException(
-            ("the zone %s cannot be forwarded, because this node serves"
-                    + " it itself: remove the entry")
+            "the zone %s cannot be forwarded, because this node serves it itself: remove the entry"
                 .formatted(zone));
       }
       if (to.isEmpty() || forwards.put(zone, to) != null) {
         throw new IllegalArgumentException(
-            ("the zone %s must be listed only once and must have at" + " least one upstream")
+            "the zone %s must be listed only once and must have at least one upstream"
                 .formatted(zone));
       }
     }

@@ -71,9 +71,8 @@ public final class ReservedVersionFile {
           Long.parseLong(text.substring(dot + 1)));
     } catch (IllegalArgumentException broken) {
       throw new IOException(
-          ("%s does not contain a valid version; write a version to it"
-                  + " that is higher than any this node's key has used, in a format"
-                  + " such as 1.0")
+          ("%s does not contain a valid version; write a version to it that is higher than any this"
+                  + " node's key has used, in a format such as 1.0")
               .formatted(name),
           broken);
     }

@@ -196,7 +196,7 @@ final class StoreWriter {
         LOG.atDebug()
             .addKeyValue("file", file.name())
             .setCause(failed)
-            .log("failed to delete an obsolete record file; will retry at" + " the next start");
+            .log("failed to delete an obsolete record file; will retry at the next start");
       }
     }
   }
