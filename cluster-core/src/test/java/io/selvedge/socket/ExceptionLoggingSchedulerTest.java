@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.selvedge.failure.FailureReporter;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
 class ExceptionLoggingSchedulerTest {
   @Test
   void logsExceptionOfScheduledTask() throws Exception {
-    var logger = (Logger) LoggerFactory.getLogger(ExceptionLoggingScheduler.class);
+    var logger = (Logger) LoggerFactory.getLogger(FailureReporter.class);
     var log = new ListAppender<ILoggingEvent>();
     log.start();
     logger.addAppender(log);
