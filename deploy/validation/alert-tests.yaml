@@ -6,6 +6,20 @@ rule_files: [../chart/monitoring/alerts.yaml]
 tests:
 - interval: 1m
   input_series:
+  - { series: 'selvedge_cloud_reachable{instance="edge1"}', values: 0x40 }
+  - { series: 'selvedge_cloud_reachable{instance="edge2"}', values: 0x40 }
+  - { series: 'selvedge_node_unhealthy{instance="cloud1",peer="edge2",health="offline"}', values: 1x40 }
+  alert_rule_test:
+  - { alertname: SelvedgeCloudUnreachable, eval_time: 29m }
+  - alertname: SelvedgeCloudUnreachable
+    eval_time: 31m
+    exp_alerts:
+    - exp_labels: { severity: warning, instance: edge1 }
+      exp_annotations:
+        summary: edge1 cannot reach any cloud node
+        description: The node continues with its last known state, and receives changes and revocations only from its peers.
+- interval: 1m
+  input_series:
   - { series: 'selvedge_intent_unconfirmed_objects{instance="cloud1"}', values: 0x9 3x14 0x10 }
   - { series: 'selvedge_intent_unreadable{instance="cloud1"}', values: 0x9 1x14 0x10 }
   alert_rule_test:
@@ -29,16 +43,17 @@ tests:
   - { alertname: SelvedgeIntentUnreadable, eval_time: 26m }
 - interval: 1m
   input_series:
-  - { series: 'selvedge_cluster_reachable{instance="cloud1",remote_cluster="suzhou"}', values: 1x4 0x54 1x10 }
-  - { series: 'selvedge_cluster_reachable{instance="cloud2",remote_cluster="suzhou"}', values: 1x9 0x49 1x10 }
+  - { series: 'selvedge_problem{instance="cloud1",code="cluster",subject="clusters/suzhou",severity="error"}', values: _x10 1x49 stale }
+  - { series: 'selvedge_problem{instance="cloud1",code="cluster",subject="clusters/berlin",severity="warning"}', values: 1x70 }
   alert_rule_test:
+  - { alertname: SelvedgeProblem, eval_time: 16m }
   - { alertname: SelvedgeClusterUnreachable, eval_time: 14m }
   - alertname: SelvedgeClusterUnreachable
     eval_time: 16m
     exp_alerts:
-    - exp_labels: { severity: critical, remote_cluster: suzhou }
+    - exp_labels: { severity: critical, subject: clusters/suzhou }
       exp_annotations:
-        summary: No node reaches cluster suzhou
+        summary: clusters/suzhou is unreachable
         description: Its pods and Services are unreachable, and its data is not updated. Run 'selvedge doctor' in both clusters.
   - { alertname: SelvedgeClusterUnreachable, eval_time: 68m }
 - interval: 1m
@@ -84,8 +99,7 @@ tests:
   - { alertname: SelvedgeClusterRecordsRejected, eval_time: 68m }
 - interval: 1m
   input_series:
-  - { series: 'selvedge_conntrack_entries{instance="edge1"}', values: 100x9 950x9 100x20 }
-  - { series: 'selvedge_conntrack_entries_limit{instance="edge1"}', values: 1000x40 }
+  - { series: 'selvedge_problem{instance="cloud1",code="conntrack",subject="nodes/edge1",severity="error"}', values: _x10 1x9 stale }
   - { series: 'selvedge_pod_addresses{instance="edge1",state="used"}', values: 100x9 240x30 }
   - { series: 'selvedge_pod_addresses{instance="edge1",state="free"}', values: 152x9 12x30 }
   - { series: 'selvedge_heap_live_bytes{instance="edge1"}', values: 60x9 75x30 }
@@ -112,9 +126,9 @@ tests:
   - alertname: SelvedgeConntrackTableFull
     eval_time: 16m
     exp_alerts:
-    - exp_labels: { severity: critical, instance: edge1 }
+    - exp_labels: { severity: critical, subject: nodes/edge1 }
       exp_annotations:
-        summary: The connection tracking table of edge1 is full or nearly full
+        summary: The connection tracking table of nodes/edge1 is full or nearly full
         description: A full table drops new connections. Find their source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max.
   - { alertname: SelvedgePodAddressesLow, eval_time: 20m }
   - alertname: SelvedgePodAddressesLow

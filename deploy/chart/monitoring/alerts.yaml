@@ -3,65 +3,44 @@
 groups:
 - name: selvedge
   rules:
-  - alert: SelvedgeSiteOffline
-    expr: count by (peer_site) (max by (peer, peer_site) (selvedge_peer_offline{scope="site", expected="false"}))
+  - alert: SelvedgeProblem
+    expr: >-
+      max by (code, subject)
+      (selvedge_problem{severity="error", code!~"site-offline|node-offline|conntrack|cluster"})
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "Site {{ $labels.peer_site }} is offline"
+      summary: "{{ $labels.subject }} has the problem {{ $labels.code }}"
+      description: Run 'selvedge doctor' to see the cause and how to fix it.
+  - alert: SelvedgeSiteOffline
+    expr: max by (subject) (selvedge_problem{code="site-offline"})
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: "{{ $labels.subject }} is offline"
       description: Check its power and its Internet connection. Nodes that are running continue to serve their pods, and reconnect automatically.
   - alert: SelvedgeNodeOffline
-    expr: max by (peer, peer_site) (selvedge_peer_offline{scope="node", expected="false"})
+    expr: max by (subject) (selvedge_problem{code="node-offline"})
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "Node {{ $labels.peer }} is offline, but its site {{ $labels.peer_site }} is online"
-      description: Check the node's power and its network cable.
+      summary: "A node is offline ({{ $labels.subject }})"
+      description: Check the node's power and its network cable. Run 'selvedge doctor' to see its name.
   - alert: SelvedgeAgentDown
     expr: >-
       up{job=~".*selvedge.*"} == 0
-      unless on (instance) label_replace(selvedge_peer_offline, "instance", "$1", "peer", "(.*)")
+      unless on (instance) label_replace(selvedge_node_unhealthy, "instance", "$1", "peer", "(.*)")
     for: 5m
     labels: { severity: warning }
     annotations:
       summary: "The Selvedge agent on {{ $labels.instance }} is not responding"
       description: The node applies no changes. Check its host, and 'kubectl -n selvedge get pods -o wide' or 'systemctl status selvedge'.
-  - alert: SelvedgeNodeNotReady
-    expr: >-
-      selvedge_ready == 0
-      unless on (instance) label_replace(selvedge_peer_offline, "instance", "$1", "peer", "(.*)")
-    for: 5m
-    labels: { severity: warning }
-    annotations:
-      summary: "{{ $labels.instance }} has a networking problem of its own"
-      description: The problem is on this node or its uplink, and not on a peer. Run 'selvedge doctor' to see the cause and how to fix it.
-  - alert: SelvedgeTunnelDown
-    expr: >-
-      selvedge_tunnel_up == 0
-      unless on (instance) selvedge_ready == 0
-      unless on (peer) label_replace(selvedge_ready == 0, "peer", "$1", "instance", "(.*)")
-      unless on (peer) selvedge_peer_offline
-      unless on (instance) label_replace(selvedge_peer_offline, "instance", "$1", "peer", "(.*)")
-    for: 5m
-    labels: { severity: warning }
-    annotations:
-      summary: "Pods on {{ $labels.instance }} cannot reach pods on {{ $labels.peer }}"
-      description: Run 'selvedge why-not' for the two nodes to see the first failing step and how to fix it.
-  - alert: SelvedgeNodeIsolated
-    expr: >-
-      selvedge_health{health="down"} == 1
-      unless on (instance) label_replace(selvedge_peer_offline, "instance", "$1", "peer", "(.*)")
-    for: 5m
-    labels: { severity: critical }
-    annotations:
-      summary: "All tunnels of {{ $labels.instance }} are down"
-      description: Check the node's uplink and that UDP ports 500 and 4500 are open. Run 'selvedge doctor' on the node for details.
   - alert: SelvedgeConntrackTableFull
-    expr: selvedge_conntrack_entries / (selvedge_conntrack_entries_limit > 0) >= 0.9
+    expr: max by (subject) (selvedge_problem{code="conntrack"})
     for: 5m
     labels: { severity: critical }
     annotations:
-      summary: "The connection tracking table of {{ $labels.instance }} is full or nearly full"
+      summary: "The connection tracking table of {{ $labels.subject }} is full or nearly full"
       description: A full table drops new connections. Find their source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max.
   - alert: SelvedgePodAddressesLow
     expr: 9 * selvedge_pod_addresses{state="free"} <= ignoring(state) selvedge_pod_addresses{state="used"}
@@ -87,19 +66,12 @@ groups:
   - alert: SelvedgeCloudUnreachable
     expr: >-
       selvedge_cloud_reachable == 0
-      unless on (instance) label_replace(selvedge_peer_offline, "instance", "$1", "peer", "(.*)")
+      unless on (instance) label_replace(selvedge_node_unhealthy, "instance", "$1", "peer", "(.*)")
     for: 30m
     labels: { severity: warning }
     annotations:
       summary: "{{ $labels.instance }} cannot reach any cloud node"
       description: The node continues with its last known state, and receives changes and revocations only from its peers.
-  - alert: SelvedgeFault
-    expr: selvedge_fault == 1
-    for: 5m
-    labels: { severity: warning }
-    annotations:
-      summary: "Component {{ $labels.part }} on {{ $labels.instance }} has a fault"
-      description: Run 'selvedge doctor' to see the fault and how to fix it.
   - alert: SelvedgeConfirmationRequired
     expr: selvedge_intent_unconfirmed_objects > 0
     for: 5m
@@ -136,11 +108,11 @@ groups:
       summary: "A node is flooding {{ $labels.instance }}"
       description: Run 'nft list set inet selvedge flooders4' on the flooded host to identify the sender. Use 'selvedge revoke' to disconnect it.
   - alert: SelvedgeClusterUnreachable
-    expr: max by (remote_cluster) (selvedge_cluster_reachable) == 0
+    expr: max by (subject) (selvedge_problem{code="cluster", severity="error"})
     for: 5m
     labels: { severity: critical }
     annotations:
-      summary: "No node reaches cluster {{ $labels.remote_cluster }}"
+      summary: "{{ $labels.subject }} is unreachable"
       description: Its pods and Services are unreachable, and its data is not updated. Run 'selvedge doctor' in both clusters.
   - alert: SelvedgeClusterRelayed
     expr: max by (remote_cluster) (selvedge_cluster_path{path="relayed"}) == 1 unless max by (remote_cluster) (selvedge_cluster_path{path="direct"}) == 1

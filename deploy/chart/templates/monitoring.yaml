@@ -43,5 +43,5 @@ spec:
     - { action: replace, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: component }
     - { action: labeldrop, regex: pod } # a node's series continue when its pod is replaced
     metricRelabelings: # an edge must not suppress the alerts of other nodes
-    - { action: drop, sourceLabels: [component, __name__], regex: edge;selvedge_peer_offline }
+    - { action: drop, sourceLabels: [component, __name__], regex: edge;selvedge_(problem|node_unhealthy) }
 {{- end }}

@@ -33,9 +33,6 @@ public interface AuditStatusReader {
   /** Returns the time of the first state change after a time, or null. Scans all changes. */
   @Nullable Instant changeAfter(Instant moment);
 
-  /** Frees the stored state. The next query reads the state again. */
-  void release();
-
   /**
    * The number of state changes in one period.
    *

@@ -45,6 +45,9 @@ public interface AuditTrail {
    */
   @Nullable Instant firstEventTime();
 
+  /** Returns the recorded outages of the node with this name, in any order. */
+  List<FabricStatus.NodeHealthPeriod> outagesOf(String node);
+
   /**
    * Returns the name of every node that was ever declared, by id, including revoked and removed
    * nodes. The node that was declared last comes last.

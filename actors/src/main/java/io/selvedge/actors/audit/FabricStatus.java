@@ -42,7 +42,8 @@ public record FabricStatus(
    * @param fabricAddress the node's fabric address, or null if none was allocated yet
    * @param problem the reason why the node's allocation was rejected, or null if there is no
    *     problem
-   * @param health the health of the node itself, or null if the node has not reported it
+   * @param health the health that the node has reported for itself, or null
+   * @param outage the recorded outage of the node, or null
    */
   public record Node(
       String name,
@@ -56,7 +57,8 @@ public record FabricStatus(
       @Nullable String fabricAddress,
       List<String> podCidrs,
       @Nullable String problem,
-      @Nullable NodeHealthPeriod health) {}
+      @Nullable NodeHealthPeriod health,
+      @Nullable NodeHealthPeriod outage) {}
 
   /**
    * The health of a node during one period.
@@ -67,24 +69,14 @@ public record FabricStatus(
    * @param until the end of the period, or null if the period has not ended
    */
   public record NodeHealthPeriod(
-      String state, @Nullable String cause, Instant since, @Nullable Instant until) {
-    /** The state of a node that the cloud cannot reach. */
-    public static final String OFFLINE = "offline";
-
-    /** The cause of the state {@link #OFFLINE}. */
-    public static final String UNREACHABLE = "the node is switched off or disconnected";
-
-    static NodeHealthPeriod offline(Instant since, @Nullable Instant until) {
-      return new NodeHealthPeriod(OFFLINE, UNREACHABLE, since, until);
-    }
-  }
+      String state, @Nullable String cause, Instant since, @Nullable Instant until) {}
 
   /**
    * The status of a tunnel between two named nodes. If the two ends report different states, the
    * tunnel has the worse state.
    *
    * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
-   * @param cause the reason why pod traffic fails and the node that found it, or null
+   * @param cause the reason why pod traffic fails, or null
    * @param until the time at which the failure ended or its cause changed, or null
    */
   public record Tunnel(
@@ -95,7 +87,13 @@ public record FabricStatus(
       boolean backbone,
       List<TunnelEnd> ends,
       @Nullable String cause,
-      @Nullable Instant until) {}
+      @Nullable Instant until) {
+
+    /** Returns a copy with the cause and the start of the problem that explains the state. */
+    public Tunnel causedBy(String problem, Instant start) {
+      return new Tunnel(low, high, state, start, backbone, ends, problem, until);
+    }
+  }
 
   /** The state of a tunnel as reported by one of its two nodes. */
   public record TunnelEnd(

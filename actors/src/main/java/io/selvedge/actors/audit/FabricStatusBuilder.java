@@ -4,10 +4,12 @@ package io.selvedge.actors.audit;
 
 import io.selvedge.actors.audit.FabricStatus.Community;
 import io.selvedge.actors.audit.FabricStatus.Node;
+import io.selvedge.actors.audit.FabricStatus.NodeHealthPeriod;
 import io.selvedge.actors.audit.FabricStatus.Service;
 import io.selvedge.actors.audit.FabricStatus.Tunnel;
 import io.selvedge.actors.audit.FabricStatus.TunnelEnd;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceRecordSplitter;
 import java.time.Instant;
@@ -17,6 +19,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,7 +47,7 @@ final class FabricStatusBuilder {
   /** The facts about one node id, which need not belong to a declared node. */
   private static final class NodeFacts {
     private final String id;
-    private final NodeHealthAggregator health = new NodeHealthAggregator();
+    private @Nullable NodeHealthPeriod health;
     private AuditFact.@Nullable DeclaredNodeAttributes declared;
     private AuditFact.@Nullable NodeAllocation addresses;
     private @Nullable String problem;
@@ -67,18 +70,11 @@ final class FabricStatusBuilder {
   private record SortableTunnel(long rank, Tunnel tunnel) {}
 
   /** One node's report about a tunnel. */
-  private record TunnelEndReport(NodeFacts node, TunnelEnd end, boolean undated) {}
-
-  /** An unhealthy node knows the cause, whereas its peer sees only that no reply arrives. */
-  private static final Comparator<TunnelEndReport> BEST_CAUSE_FIRST =
-      Comparator.comparing((TunnelEndReport each) -> !each.node().health.hasFault())
-          .thenComparing(each -> each.end().state())
-          .thenComparing(each -> each.end().since())
-          .thenComparing(each -> each.node().id);
+  private record TunnelEndReport(TunnelEnd end, boolean undated) {}
 
   private final Map<String, NodeFacts> nodes = new LinkedHashMap<>();
   private final Map<String, List<TimestampedFact>> tunnels = new LinkedHashMap<>();
-  private final Map<String, TimestampedFact> outages = new HashMap<>();
+  private final Map<String, NodeHealthPeriod> outages = new HashMap<>();
   private final List<TimestampedFact> communities = new ArrayList<>();
   private final SortedMap<String, Service> services = new TreeMap<>();
   private AuditFact.@Nullable DeclaredFabricSettings fabric;
@@ -90,7 +86,7 @@ final class FabricStatusBuilder {
       case AuditFact.AllocationRejection value -> factsOfNode(id).problem = value.message();
       case AuditFact.Health value -> {
         if (value.reporter() == null) {
-          factsOfNode(id).health.add(dated, value);
+          factsOfNode(id).health = period(dated, value);
         } else {
           factsOfTunnel(id).add(dated);
         }
@@ -108,7 +104,9 @@ final class FabricStatusBuilder {
         node.since = dated.since();
       }
       case AuditFact.DeclaredFabricSettings value -> fabric = value;
-      case AuditFact.Offline value -> outages.put(value.node(), dated);
+      case AuditFact.Offline value ->
+          outages.put(
+              value.node(), new NodeHealthPeriod("offline", null, dated.since(), dated.until()));
       case AuditFact.CommunityDeclaration _ -> communities.add(dated);
       case AuditFact.DeclaredService(var ips, var ports, var pods) ->
           services.merge(
@@ -129,7 +127,7 @@ final class FabricStatusBuilder {
     for (int rank = 0; rank < byName.size(); rank++) {
       byName.get(rank).rank = rank;
     }
-    // The tunnels come first, because they show which nodes are unreachable.
+
     var ranked = new ArrayList<SortableTunnel>(tunnels.size());
     tunnels.forEach((id, facts) -> addTunnel(id, facts, ranked));
     ranked.sort((a, b) -> Long.compare(a.rank(), b.rank()));
@@ -188,7 +186,8 @@ final class FabricStatusBuilder {
               addresses == null ? null : addresses.fabricAddress(),
               addresses == null ? List.of() : addresses.podCidrs(),
               facts.problem,
-              facts.health.ofNode(outages.get(node.name()))));
+              facts.health,
+              outages.get(node.name())));
     }
   }
 
@@ -213,44 +212,29 @@ final class FabricStatusBuilder {
     if (first == null || last == null) {
       return;
     }
-    // A connector does not report the health of a node that has never connected to it.
-    boolean untried =
-        Stream.of(first.end(), last.end())
-            .allMatch(end -> end.state() == TunnelHealth.PLANNED && end.cause() == null);
-    if ((a.connector || b.connector) && !untried) {
-      low.health.addConnectorTunnel(failure(ofLow) != null ? null : failure(ofHigh));
-      high.health.addConnectorTunnel(failure(ofHigh) != null ? null : failure(ofLow));
-    }
     var one = first.end();
     var other = last.end();
-    TunnelEndReport best = null;
-    Instant since;
-    if (one.cause() != null && other.cause() != null) {
-      best = BEST_CAUSE_FIRST.compare(first, last) <= 0 ? first : last;
-      since = one.since().isBefore(other.since()) ? one.since() : other.since();
-    } else if (one.cause() != null || other.cause() != null) {
-      best = one.cause() != null ? first : last;
-      since = best.end().since();
-    } else {
-      since = one.since().isAfter(other.since()) ? since(last, first) : since(first, last);
-    }
+    boolean failedFirst =
+        one.cause() != null && (other.cause() == null || !other.since().isBefore(one.since()));
+    var failed = failedFirst ? one : other;
+    var since = one.since().isAfter(other.since()) ? since(last, first) : since(first, last);
     var tunnel =
         new Tunnel(
             low.name,
             high.name,
             one.state().compareTo(other.state()) <= 0 ? one.state() : other.state(),
-            since,
+            failed.cause() == null ? since : failed.since(),
             isBackbone(a, b),
             ofLow == null || ofHigh == null ? List.of(one) : List.of(one, other),
-            best == null ? null : best.node().name + ": " + best.end().cause(),
-            best == null ? null : best.end().until());
+            failed.cause(),
+            failed.until());
     result.add(new SortableTunnel(((long) low.rank << Integer.SIZE) | high.rank, tunnel));
   }
 
   /** Returns what a node has reported about a tunnel, or null if it has reported no path. */
   private static @Nullable TunnelEndReport report(NodeFacts node, List<TimestampedFact> facts) {
     TunnelEnd path = null;
-    FabricStatus.NodeHealthPeriod health = null;
+    NodeHealthPeriod health = null;
     boolean undated = false;
     for (var dated : facts) {
       if (dated.fact() instanceof AuditFact.ReportedTunnelState end
@@ -259,16 +243,34 @@ final class FabricStatusBuilder {
         undated = end.undated();
       } else if (dated.fact() instanceof AuditFact.Health reported
           && node.id.equals(reported.reporter())) {
-        health = NodeHealthAggregator.of(dated, reported);
+        health = period(dated, reported);
       }
     }
-    return path == null
-        ? null
-        : new TunnelEndReport(node, NodeHealthAggregator.applyTo(path, health), undated);
+    return path == null ? null : new TunnelEndReport(withHealth(path, health), undated);
   }
 
-  private static @Nullable TunnelEnd failure(@Nullable TunnelEndReport report) {
-    return report != null && NodeHealthAggregator.isFailure(report.end()) ? report.end() : null;
+  private static NodeHealthPeriod period(TimestampedFact dated, AuditFact.Health fact) {
+    var cause = fact.health() == HealthChange.Level.HEALTHY ? null : fact.cause();
+    return new NodeHealthPeriod(fact.health().toString(), cause, dated.since(), dated.until());
+  }
+
+  /** Combines the path of a tunnel with the results of its probes. */
+  private static TunnelEnd withHealth(TunnelEnd path, @Nullable NodeHealthPeriod health) {
+    if (health == null) {
+      return path;
+    }
+    if (health.cause() == null) {
+      var since = Collections.max(List.of(path.since(), health.since()));
+      return new TunnelEnd(path.reporter(), path.state(), path.detail(), since, null, null);
+    }
+    var state = TunnelHealth.valueOf(health.state().toUpperCase(Locale.ROOT));
+    return new TunnelEnd(
+        path.reporter(),
+        Collections.min(List.of(path.state(), state)),
+        path.detail(),
+        health.since(),
+        health.cause(),
+        health.until());
   }
 
   /**

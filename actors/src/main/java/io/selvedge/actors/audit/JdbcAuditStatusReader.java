@@ -269,12 +269,6 @@ public final class JdbcAuditStatusReader implements AuditStatusReader {
     return firstOrLastChange("MIN", moment.toEpochMilli(), Long.MAX_VALUE);
   }
 
-  @Override
-  public void release() {
-    mirror = null;
-    parsed.clear();
-  }
-
   /** Searches an open interval, without the changes at whose time the state has expired. */
   private @Nullable Instant firstOrLastChange(String function, long after, long before) {
     var expiredUntil = Objects.requireNonNullElse(trail.expiredUntil(), Instant.EPOCH);

@@ -298,29 +298,42 @@ public final class JdbcAuditTrail implements AuditTrail {
         .toList();
   }
 
-  /**
-   * Reads the recorded outages and the current state of the connectors' tunnels.
-   *
-   * @param connectors the ids of the connectors
-   */
-  public SiteOutages outages(Collection<String> connectors, Instant now) {
+  @Override
+  public List<FabricStatus.NodeHealthPeriod> outagesOf(String node) {
+    var sql =
+        "SELECT kind, entity, begins, fact, ends FROM audit_fact"
+            + " WHERE kind = 'SITE' AND part = ? AND fact IS NOT NULL";
+    return query(sql, JdbcAuditTrail::datedFact, AuditFactChange.OFFLINE_PART + node).stream()
+        .map(each -> new FabricStatus.NodeHealthPeriod("offline", null, each.since(), each.until()))
+        .toList();
+  }
+
+  /** Returns the start of each recorded outage, by site and node name. */
+  public Map<String, Map<String, Instant>> outages() {
+    var sql =
+        "SELECT kind, entity, begins, fact, ends FROM audit_fact WHERE tree_node = %d AND kind = 'SITE'"
+            .formatted(RelationalIntervalTree.OPEN);
+    var recorded = new HashMap<String, Map<String, Instant>>();
+    for (var dated : query(sql, JdbcAuditTrail::datedFact)) {
+      if (dated.fact() instanceof AuditFact.Offline(var node)) {
+        recorded
+            .computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
+            .put(node, dated.since());
+      }
+    }
+    return recorded;
+  }
+
+  /** Returns the current status of all nodes, with only the tunnels of the nodes with these ids. */
+  public FabricStatus statusWithTunnelsOf(Collection<String> connectors, Instant now) {
     var sql =
         "SELECT kind, entity, begins, fact, ends FROM audit_fact WHERE tree_node = %d AND (kind IN ('NODE', 'SITE')%s)"
             .formatted(
                 RelationalIntervalTree.OPEN,
                 " OR POSITION(? IN entity) > 0".repeat(connectors.size()));
     var builder = new FabricStatusBuilder();
-    var recorded = new HashMap<String, Map<String, Instant>>();
-    for (var dated : query(sql, JdbcAuditTrail::datedFact, connectors.toArray())) {
-      if (dated.fact() instanceof AuditFact.Offline(var node)) {
-        recorded
-            .computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
-            .put(node, dated.since());
-      } else {
-        builder.add(dated);
-      }
-    }
-    return new SiteOutages(builder.at(now, Map::of), recorded);
+    query(sql, JdbcAuditTrail::datedFact, connectors.toArray()).forEach(builder::add);
+    return builder.at(now, Map::of);
   }
 
   private static List<HistoryEntry> entries(

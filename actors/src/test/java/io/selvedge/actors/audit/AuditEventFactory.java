@@ -84,7 +84,7 @@ public final class AuditEventFactory {
     return toAuditEvent(id(node), new NodeEvent.Declared(INTENT_VERSION, spec), minute);
   }
 
-  AuditEvent site(String name, SiteEvent event, double minute) {
+  public AuditEvent site(String name, SiteEvent event, double minute) {
     var entity = new EntityId(EntityKind.SITE, name);
     var nodes = ((SiteEvent.Changed) event).nodes().stream().map("\"%s\""::formatted).toList();
     return AuditEventMapper.read(
@@ -124,7 +124,7 @@ public final class AuditEventFactory {
   }
 
   /** Returns a report that an established tunnel changed its health half a minute earlier. */
-  AuditEvent tunnelHealth(
+  public AuditEvent tunnelHealth(
       int reporter, int peer, HealthChange.Level level, String cause, double minute) {
     var change = new HealthChange(level, 30_000, cause);
     var event = new TunnelEvent.HealthChanged(change, origin(reporter, minute + 0.5));

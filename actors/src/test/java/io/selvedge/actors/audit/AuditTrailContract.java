@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.site.SiteEvent;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
@@ -17,7 +19,6 @@ import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -275,7 +276,7 @@ abstract class AuditTrailContract {
     assertThat(tunnelAt(9).state()).isEqualTo(TunnelHealth.ESTABLISHED);
     assertThat(tunnelAt(15))
         .returns(TunnelHealth.DOWN, FabricStatus.Tunnel::state)
-        .returns("edge2: FORWARD drops", FabricStatus.Tunnel::cause)
+        .returns("no reply", FabricStatus.Tunnel::cause)
         .returns(minute(10), FabricStatus.Tunnel::since)
         .returns(minute(20), FabricStatus.Tunnel::until);
     assertThat(tunnelAt(21))
@@ -326,14 +327,23 @@ abstract class AuditTrailContract {
   }
 
   @Test
-  void showsSwitchedOffEdgeAsOfflineAndItsConnectorAsHealthy() throws Exception {
-    recordEstablishedTunnel();
-    var healthy = new Report.Health(null, new HealthChange(HealthChange.Level.HEALTHY, 1, "first"));
-    record(List.of(factory.nodeReport(1, healthy, 2), factory.nodeReport(2, healthy, 2)));
-    record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10)));
-    assertThat(trail().statusAt(minute(11)).nodes())
-        .extracting(node -> Objects.requireNonNull(node.health()).state())
-        .containsExactly("healthy", "offline");
+  void findsTheOutagesOfANode() throws Exception {
+    for (int start : List.of(10, 30)) {
+      var began =
+          new SiteEvent.Changed(SiteEvent.Status.OFFLINE, List.of("e1"), true, minute(start));
+      record(
+          List.of(factory.site("shop", began, start + 1).withCorrectedTime(HybridTimestamp.ZERO)));
+      if (start == 10) {
+        var ended = new SiteEvent.Changed(SiteEvent.Status.ONLINE, List.of("e1"), true, minute(20));
+        record(List.of(factory.site("shop", ended, 20).withCorrectedTime(HybridTimestamp.ZERO)));
+      }
+    }
+
+    assertThat(trail().outagesOf("e1"))
+        .containsExactlyInAnyOrder(
+            new FabricStatus.NodeHealthPeriod("offline", null, minute(10), minute(20)),
+            new FabricStatus.NodeHealthPeriod("offline", null, minute(30), null));
+    assertThat(trail().outagesOf("e2")).isEmpty();
   }
 
   @Test

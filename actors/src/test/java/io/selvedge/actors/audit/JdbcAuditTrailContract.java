@@ -21,10 +21,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -104,17 +104,19 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
     record(events);
   }
 
-  private final Map<String, Instant> lost = new HashMap<>();
   private final Map<String, SiteState> sites = new HashMap<>();
 
-  /** Runs one round of the outage detection, and returns the messages of the new events. */
-  private List<String> detectOutages(double minute, String... connectors) throws Exception {
-    var now = AuditEventFactory.minute(minute);
-    var ids = Stream.of(connectors).map(name -> "beijing/uid-" + name.substring(1)).toList();
+  /** Records which edges of the shop are lost since minute 10, and returns the new messages. */
+  private List<String> recordOutages(double minute, List<String> edges, String... offline)
+      throws Exception {
+    var lost = new HashMap<String, Instant>();
+    Stream.of(offline).forEach(edge -> lost.put(edge, AuditEventFactory.minute(10)));
+    var reached = new HashSet<>(edges);
+    reached.removeAll(lost.keySet());
+    var outages = new SiteOutages(Map.of("shop", edges), ((JdbcAuditTrail) trail()).outages());
     var entity = new SiteEntity();
     var events = new ArrayList<AuditEvent>();
-    for (var change :
-        ((JdbcAuditTrail) trail()).outages(ids, now).changes(Set.of(connectors), lost, now)) {
+    for (var change : outages.changes(lost, reached, AuditEventFactory.minute(minute))) {
       var site = change.to().id();
       var command = (SiteCommand) change.command();
       for (var event :
@@ -130,13 +132,14 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
   }
 
   @Test
-  void recordsOutageOfSpareThatHasNeverConnected() throws Exception {
+  void readsOnlyTheTunnelsOfTheGivenConnectors() throws Exception {
     recordShop();
-    record(List.of(factory.declared(6, "e6", "shop", Role.SPARE, 0)));
 
-    assertThat(detectOutages(2, "c1", "c2")).isEmpty();
-    assertThat(detectOutages(3, "c1", "c2")).containsExactly("e6 at site shop: offline");
-    assertThat(detectOutages(4, "c1", "c2")).isEmpty();
+    var status =
+        ((JdbcAuditTrail) trail()).statusWithTunnelsOf(List.of("beijing/uid-2"), Instant.EPOCH);
+
+    assertThat(status.nodes()).hasSize(5);
+    assertThat(status.tunnels()).map(FabricStatus.Tunnel::low).containsExactly("c2", "c2", "c2");
   }
 
   private List<String> messages(String name) {
@@ -151,19 +154,11 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
   @Test
   void recordsOutageOfSiteOnce() throws Exception {
     recordShop();
-    record(
-        List.of(
-            factory.reported(1, 3, TunnelStage.LOST, 10),
-            factory.reported(1, 4, TunnelStage.LOST, 10.3)));
-    assertThat(detectOutages(12, "c1", "c2")).as("c2 reaches the site").isEmpty();
-    assertThat(detectOutages(10.5, "c1")).as("too short").isEmpty();
-    record(
-        List.of(
-            factory.reported(1, 3, TunnelStage.PLANNED, 10.7),
-            factory.reported(1, 4, TunnelStage.PLANNED, 10.7)));
+    var both = List.of("e3", "e4");
+    assertThat(recordOutages(10.5, both, "e3", "e4")).as("too short").isEmpty();
     var began = "site shop is offline (e3, e4)";
-    assertThat(detectOutages(11, "c1")).containsExactly(began);
-    assertThat(detectOutages(12, "c1")).isEmpty();
+    assertThat(recordOutages(11, both, "e3", "e4")).containsExactly(began);
+    assertThat(recordOutages(12, both, "e3", "e4")).isEmpty();
     assertThat(List.of(messages("e3"), messages("shop"), messages("")))
         .allMatch(List.of(began)::equals);
     assertThat(List.of(messages("e5"), messages("spare"))).allMatch(List::isEmpty);
@@ -176,26 +171,13 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
                 3,
                 new Report.Health(null, new HealthChange(HealthChange.Level.DOWN, 0, "isolated")),
                 10.2)));
-    assertThat(detectOutages(21, "c1"))
+    assertThat(recordOutages(21, List.of("e3")))
         .containsExactly("e3 at site shop: online", "e4 at site shop: removed");
-    assertThat(detectOutages(22, "c1")).isEmpty();
+    assertThat(recordOutages(22, List.of("e3"))).isEmpty();
     assertThat(trail().statusAt(AuditEventFactory.minute(10.1)).nodes())
         .filteredOn(node -> node.site().equals("shop"))
-        .extracting(node -> Objects.requireNonNull(node.health()).state())
+        .extracting(node -> Objects.requireNonNull(node.outage()).state())
         .containsExactly("offline", "offline");
-  }
-
-  @Test
-  void recordsNoOutageOfNodeThatReportsItsFailure() throws Exception {
-    recordShop();
-    record(
-        List.of(
-            factory.reported(3, 1, TunnelStage.ESTABLISHED, 1),
-            factory.tunnelHealth(1, 3, HealthChange.Level.DOWN, "no reply", 10),
-            factory.tunnelHealth(3, 1, HealthChange.Level.DOWN, "firewall", 10),
-            factory.tunnelHealth(1, 4, HealthChange.Level.DOWN, "no reply", 10)));
-
-    assertThat(detectOutages(12, "c1")).containsExactly("e4 at site shop: offline");
   }
 
   @Test

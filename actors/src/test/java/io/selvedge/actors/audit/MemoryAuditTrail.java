@@ -44,6 +44,24 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     }
   }
 
+  @Override
+  public synchronized List<FabricStatus.NodeHealthPeriod> outagesOf(String node) {
+    var outages = new ArrayList<FabricStatus.NodeHealthPeriod>();
+    for (var event : eventsByEntity.values().stream().flatMap(List::stream).toList()) {
+      for (var change : event.changes()) {
+        if (change.part().equals(AuditFactChange.OFFLINE_PART + node)) {
+          var at = Instant.ofEpochMilli(event.millis());
+          outages.add(
+              change.fact() == null
+                  ? new FabricStatus.NodeHealthPeriod(
+                      "offline", null, outages.removeLast().since(), at)
+                  : new FabricStatus.NodeHealthPeriod("offline", null, at, null));
+        }
+      }
+    }
+    return outages;
+  }
+
   private void name(EntityId entity, String name, long since) {
     names
         .computeIfAbsent(entity.kind(), _ -> new HashMap<>())

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 class AlertRulesIT {
   static final Set<String> TESTED_ALERTS =
       Set.of(
+          "SelvedgeCloudUnreachable",
           "SelvedgeConfirmationRequired",
           "SelvedgeIntentUnreadable",
           "SelvedgeConntrackTableFull",

@@ -107,10 +107,12 @@ class ConsoleIT extends SharedDemoLab {
   @Order(1)
   void listsOfflineSiteAsOneProblemWithRemedy() throws IOException {
     open("problems");
-    browser.awaitText(".problems li:first-child h3", "Site plant-a is offline");
-    assertThat(browser.texts(".problems h3")).noneMatch(title -> title.matches(".*edge[12].*"));
+    browser.awaitText(".problems li:first-child h3", "site plant-a (edge1, edge2) is offline");
+    assertThat(browser.texts(".problems h3"))
+        .filteredOn(title -> title.matches(".*edge[12].*"))
+        .hasSize(1);
     assertThat(browser.texts(".problems li:first-child").getFirst())
-        .contains("Warning", "Fix", "selvedge history edge1")
+        .contains("Details", "Fix", "selvedge history edge1")
         .containsPattern("for \\d+[sm]");
     browser.screenshot("problems");
 
@@ -408,7 +410,7 @@ class ConsoleIT extends SharedDemoLab {
     browser.awaitText(".line.direct", "edge1 – edge2");
     assertThat(browser.texts(".box.partition .name")).containsExactly("edge1", "edge2");
     assertThat(browser.texts("aside li a"))
-        .containsOnlyOnce("Site plant-a is offline")
+        .containsOnlyOnce("site plant-a (edge1, edge2) is offline")
         .noneMatch(title -> title.matches(".*edge[12].*"));
   }
 

@@ -108,7 +108,7 @@ final class LabPrometheus implements AutoCloseable {
         .map(each ->
             each.at("/metric/alertname").asText()
                 + " "
-                + each.at("/metric/instance").asText(each.at("/metric/peer_site").asText()))
+                + each.at("/metric/instance").asText(each.at("/metric/subject").asText()))
         .toList();
   }
 

@@ -48,12 +48,13 @@ class OfflineSiteIT {
       var cut = Instant.now().toString();
       fabric.lab().cut(NetworkPartition.of("plant-a", null));
 
-      eventually(() -> assertThat(prometheus.query("selvedge_peer_offline")).hasSize(2));
+      eventually(() ->
+          assertThat(prometheus.query("selvedge_node_unhealthy{health='offline'}")).hasSize(2));
       fabric.logMeasurement("the outage is recorded; the cut began at " + cut);
       var fired = new HashSet<String>();
       eventually(() -> {
         fired.addAll(prometheus.firing());
-        assertThat(fired).contains("SelvedgeSiteOffline plant-a");
+        assertThat(fired).contains("SelvedgeSiteOffline sites/plant-a");
       });
       var doctor = run(fabric, "doctor");
       assertThat(fired).hasSize(1);

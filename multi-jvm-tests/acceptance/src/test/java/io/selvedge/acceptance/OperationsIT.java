@@ -194,23 +194,19 @@ class OperationsIT {
       var expected =
           new ArrayList<>(
               List.of(
-                  "SelvedgeFault edge2",
-                  "SelvedgeNodeNotReady edge2",
-                  "SelvedgeNodeNotReady edge3",
-                  "SelvedgeNodeIsolated edge3",
-                  "SelvedgeCloudUnreachable edge3",
+                  "SelvedgeProblem nodes/edge2",
+                  "SelvedgeSiteOffline sites/plant-b",
                   "SelvedgeClearTextStopped edge1",
                   "SelvedgeSpoofing edge1",
                   "SelvedgeSpoofing edge4",
                   "SelvedgeFlood cloud1"));
       var fired = new HashSet<String>();
       awaitFired(prometheus, fired, expected);
-      fabric.lab().process("edge2").kill();
-      expected.add("SelvedgeAgentDown edge2");
-      // The tunnel alert fires only if neither node reports a problem of its own.
+      // Only Prometheus notices an agent that stops while its tunnels work.
+      fabric.lab().process("edge4").kill();
+      expected.add("SelvedgeAgentDown edge4");
       fabric.lab().cut(NetworkPartition.of("edge2", null));
-      expected.add("SelvedgeTunnelDown edge4");
-      expected.addAll(List.of("SelvedgeSiteOffline plant-b", "SelvedgeNodeOffline plant-a"));
+      expected.add("SelvedgeNodeOffline sites/plant-a");
       awaitFired(prometheus, fired, expected);
 
       assertThat(findAll("alert: (\\w+)", rules))

@@ -19,8 +19,8 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.testing.ObservedFabric;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -181,16 +181,16 @@ final class FakeNodes implements Operator.OperatorHostNode {
   }
 
   @Override
-  public Map<String, NodeCheckResult> pollNodes(List<String> first) {
-    var results = new HashMap<String, NodeCheckResult>();
+  public Map<String, NodeHealth> pollNodes(List<String> first) {
+    var results = new HashMap<String, NodeHealth>();
     for (var pod : scheduledPods()) {
       var node = pod.getSpec().getNodeName();
       // A deleted pod still responds until it has terminated.
       results.put(
           node,
           pod.getStatus().getPhase().equals("Running") && !unreachable.contains(node)
-              ? NodeCheckResults.of(node, 9)
-              : NodeCheckResult.withoutResponse(node, "is off"));
+              ? ObservedFabric.health(node, NodeHealth.State.HEALTHY, 9)
+              : ObservedFabric.health(node, NodeHealth.State.UNKNOWN, 0));
     }
     return results;
   }

@@ -16,9 +16,8 @@ import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.testing.ObservedFabric;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -86,15 +85,13 @@ spec: { type: ClusterIP }
 
       var access = ChartDeployer.cloudNodeAccess(cluster);
       var offline =
-          new FabricHealth(
-              List.of(
-                  NodeCheckResults.of("node0", 0, "node1", "node2"),
-                  NodeCheckResult.withoutResponse("node1", "is off"),
-                  NodeCheckResult.withoutResponse("node2", "is off")),
-              List.of(),
-              List.of(),
-              List.of(),
-              Map.of());
+          new ObservedFabric()
+              .add("node0", "node0", Trait.CONNECTOR)
+              .add("node1", "node1", Trait.EDGE, "node0")
+              .add("node2", "node2", Trait.EDGE, "node0")
+              .switchOff("node1")
+              .switchOff("node2")
+              .health();
       var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
       try (var status =
               KubeStatusWriter.start(

@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.api.HistoryReply;
-import io.selvedge.api.StatusReply;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.CliCommand;
@@ -198,21 +197,23 @@ final class DescribeCommand extends CliCommand {
       subjects.add(declared.file());
     }
     var all = new ArrayList<>(lister.rejections());
+    all.removeIf(each -> !isFabric && !subjects.contains(each.subject()));
     if (CHECKED_KINDS.contains(object.kind())) {
+      var query = "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS;
+      boolean isTunnel = object.kind().equals(ObjectKindNames.TUNNEL);
       lister
-          .queryOrWarn(
-              "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS, FabricHealth.class)
-          .ifPresent(checks -> all.addAll(checks.allProblems()));
+          .queryOrWarn(query, FabricHealth.class)
+          .ifPresent(health -> {
+            all.retainAll(health.rejections());
+            health.problems().stream()
+                .filter(each ->
+                    isTunnel
+                        ? each.tunnels().contains(object.name())
+                        : isFabric || nodes.stream().anyMatch(each::concerns))
+                .forEach(each -> all.add(each.toProblem()));
+          });
     }
-    all.stream()
-        .filter(each -> isFabric || subjects.contains(each.subject()))
-        .forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
-    problems.add(cells.getOrDefault("CAUSE", ""));
-    object
-        .live(StatusReply.Node.class)
-        .map(StatusReply.Node::health)
-        .map(FabricStatus.NodeHealthPeriod::cause)
-        .ifPresent(problems::add);
+    all.forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
     problems.remove("");
     if (hasError && problems.isEmpty()) {
       problems.add("the manifest has an error; for details, run: selvedge doctor");

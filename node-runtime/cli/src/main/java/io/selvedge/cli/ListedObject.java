@@ -177,7 +177,7 @@ record ListedObject(
       }
       case ObjectKindNames.SITE -> {
         var site = live(SiteStatus.class).orElseThrow();
-        cells.put("HEALTH", site.health());
+        cells.put("HEALTH", site.health().toString());
         cells.put("ONLINE", site.online() + "/" + site.nodes().size());
         cells.put("SINCE", text(site.since()));
         cells.put("REGION", site.region());

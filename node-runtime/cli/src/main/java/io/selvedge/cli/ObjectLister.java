@@ -120,7 +120,7 @@ final class ObjectLister {
   /** Returns the authority's problems with the desired state. */
   List<Problem> rejections() {
     return queryOrWarn(STATUS_QUERY, StatusReply.class)
-        .map(StatusReply::problems)
+        .map(StatusReply::rejections)
         .orElse(List.of());
   }
 

@@ -4,39 +4,38 @@ package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.api.StatusReply;
+import io.selvedge.cli.node.LocalStatusCommand;
 import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.HealthWaitOptions;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
-import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.diagnostics.PolicySummary;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code selvedge status}, which shows the current or past state of the fabric. */
 @Command(
@@ -49,9 +48,27 @@ import picocli.CommandLine.Mixin;
       "  selvedge status --wait --timeout 2m",
       "  selvedge status --at 'yesterday 14:00' -o json"
     })
-final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
+final class StatusCommand extends CliCommand {
+  /** The longest time to wait for an authority that has just started. */
+  static final Duration STARTUP_WAIT = Duration.ofSeconds(5);
 
-  private static final int CHECK_TIMEOUT_SECONDS = 5;
+  private static final int STARTUP_RETRIES = 10;
+
+  private final Duration startupWait;
+
+  @Mixin private AuthorityClient authority;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "Show the state at this time instead of now. Formats:"
+              + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
+              + " 14:00, 10m (ago).")
+  private @Nullable String at;
+
+  @Mixin private OutputOption output;
+  @Mixin private WatchOption watch;
 
   /**
    * The query parameter that limits how long the queried node waits for the health results of other
@@ -60,28 +77,29 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
    */
   static final int CHECK_DEADLINE_MILLIS = 4_500;
 
-  private static final String UNHEALTHY_WARNING =
-      "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
   @Mixin private HealthWaitOptions healthWait;
 
-  private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
+  private boolean checksFailed;
 
   StatusCommand() {
     this(STARTUP_WAIT);
   }
 
   StatusCommand(Duration startupWait) {
-    super("/v1/status", StatusReply.class, startupWait);
+    this.startupWait = startupWait;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (healthWait.isSet() && liveApi().isEmpty()) {
+    if (healthWait.isSet() && at != null) {
       throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
+    }
+    if (at != null && watch.isSet()) {
+      throw new CommandException(ExitCode.USAGE, "use either --at or --watch, not both");
     }
     try {
       var timeout = healthWait.await(this::firstError);
-      int code = super.call();
+      int code = watch.run(spec, output, this::print);
       if (timeout != null) {
         throw timeout;
       }
@@ -90,15 +108,16 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
       if (!String.valueOf(failed.getMessage()).endsWith(NodeSocketClient.NO_AUTHORITY)) {
         throw failed;
       }
-      return localStatus(healthWait).orElseThrow(() -> failed).call();
+      var node = authority.localNode().filter(_ -> at == null).orElseThrow(() -> failed);
+      return new LocalStatusCommand(spec, node, output, watch, healthWait).call();
     }
   }
 
   private String firstError() throws IOException {
-    var api = liveApi().orElseThrow();
+
     // The status comes from the audit log, which lags after a start or a restore.
-    var status = Json.fromTree(api.get(new RequestUri("/v1/status", Map.of())), StatusReply.class);
-    var health = api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class);
+    var status = status();
+    var health = authority.query(new DiagnosticsRequest.Checks(null), FabricHealth.class);
     var unlisted = new TreeSet<>(health.nodesByName().keySet());
     status.nodes().forEach(node -> unlisted.remove(node.name()));
     return unlisted.isEmpty() || !health.firstError().isEmpty()
@@ -106,69 +125,44 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
         : "the audit log does not list %s yet".formatted(unlisted.first());
   }
 
-  /**
-   * Prints the status. The health checks of the nodes run concurrently with the query to the
-   * authority.
-   */
-  @Override
-  ExitCode print(PrintWriter out) throws IOException {
-    runningChecks = checks();
-    return super.print(out);
-  }
-
-  private FabricHealth awaitChecks() {
-    if (runningChecks.isDone()) {
-      return runningChecks.join();
-    }
+  /** Queries the nodes first. The queried node includes their replies in the status. */
+  private ExitCode print(PrintWriter out) throws IOException {
     try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-      return runningChecks.join();
-    }
-  }
-
-  /** Adds the state of the network policies and of the TCP fallback to the nodes. */
-  @Override
-  Object document(StatusReply status) {
-    var checks = awaitChecks().nodesByName();
-    var nodes = new ArrayList<Map<?, ?>>();
-    for (var node : status.nodes()) {
-      var fields = Json.fields(node);
-      var check = checks.get(node.name());
-      if (check != null && check.networkPolicy() != null) {
-        fields.put("networkPolicy", check.networkPolicy());
+      checksFailed = false;
+      if (at == null) {
+        var checks = new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS);
+        var _ = authority.query(checks, FabricHealth.class);
       }
-      if (check != null && check.tcpFallback()) {
-        fields.put("tcpFallback", true);
-      }
-      nodes.add(fields);
-    }
-    var document = Json.fields(status);
-    document.put("nodes", nodes);
-    return document;
-  }
-
-  @Override
-  boolean isEmpty(StatusReply status) {
-    return status.nodes().isEmpty() && status.problems().isEmpty();
-  }
-
-  private CompletableFuture<FabricHealth> checks() {
-    return liveApi()
-        .map(api ->
-            CompletableFuture.supplyAsync(() -> checks(api))
-                .completeOnTimeout(FabricHealth.EMPTY, CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS))
-        .orElse(CompletableFuture.completedFuture(FabricHealth.EMPTY));
-  }
-
-  private static FabricHealth checks(FabricQueryClient api) {
-    try {
-      return api.query(new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS), FabricHealth.class);
     } catch (IOException | CommandException unreachable) {
-      return FabricHealth.EMPTY;
+      checksFailed = true;
     }
+    var status = awaitStatus();
+    output.print(out, () -> text(status), () -> status);
+    return ExitCode.DONE;
   }
 
-  @Override
-  String text(StatusReply status) {
+  private StatusReply status() throws IOException {
+    Map<String, String> query =
+        at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
+    return Json.fromTree(authority.get(new RequestUri("/v1/status", query)), StatusReply.class);
+  }
+
+  /** Retries for a few seconds if the authority has just started, and has no data yet. */
+  private StatusReply awaitStatus() throws IOException {
+    for (int retries = 0; retries <= STARTUP_RETRIES; retries++) {
+      var status = status();
+      if (at != null || !status.nodes().isEmpty() || !status.rejections().isEmpty()) {
+        return status;
+      }
+      LockSupport.parkNanos(startupWait.toNanos() / STARTUP_RETRIES);
+    }
+    throw new CommandException(
+        ExitCode.UNREACHABLE,
+        "the authority has not loaded its journal (event database) yet; try again"
+            + " shortly, or query the nodes directly with 'selvedge doctor'");
+  }
+
+  private String text(StatusReply status) {
     var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
     tunnels.optional("UNTIL", "SINCE");
     for (var tunnel : status.tunnels()) {
@@ -198,54 +192,34 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
           Integer.toString(service.pods()),
           Terminal.time(service.since()));
     }
-    var problems = new ArrayList<>(status.problems());
-
-    // Format these tables while the health checks are still running.
-    var others =
-        List.of(
-            unhealthyNodes(status.nodes()).toSummary("unhealthy nodes", "STATE"),
-            tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
-            communities.toSummary("Communities", ""),
-            services.toSummary("services", ""));
-    var health = awaitChecks().nodesByName();
     var tables =
-        Stream.concat(
-                Stream.of(nodes(status, health).toSummary("nodes", "HEALTH", "healthy")),
-                others.stream())
+        Stream.of(
+                nodes(status).toSummary("nodes", "HEALTH", "healthy"),
+                tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
+                communities.toSummary("Communities", ""),
+                services.toSummary("services", ""))
             .filter(table -> !table.isEmpty())
             .collect(Collectors.joining("\n"));
-    var unlisted = new TreeMap<>(health);
-    status.nodes().forEach(node -> unlisted.remove(node.name()));
-    unlisted.values().stream()
-        .filter(each -> !each.responded() && !each.isOffline())
-        .forEach(each -> problems.add(Problem.error(each.queryFailure()).withCode("unresponsive")));
-    awaitChecks().problems().stream()
-        .filter(each -> each.code().equals(NodeCheckResult.OFFLINE))
-        .forEach(problems::add);
-    var clusters = new RemoteClusterTable(status.clusters());
     var policies = new LinkedHashMap<String, PolicySummary>();
-    for (var node : health.values()) {
-      if (node.networkPolicy() != null) {
-        policies.put(node.node(), node.networkPolicy());
+    for (var node : status.nodes()) {
+      if (node.measured().networkPolicy() != null) {
+        policies.put(node.name(), node.measured().networkPolicy());
       }
     }
-    return heading(status.at())
-        + Terminal.problemSummary(problems)
+    return "as of %s%n%n".formatted(Terminal.time(status.at()))
+        + Terminal.problemSummary(status.allProblems())
         + tables
         + (policies.values().stream().anyMatch(PolicyStatusTable::isRelevant)
             ? PolicyStatusTable.of(policies)
             : "")
-        + clusters.table()
-        + clusters.findings()
-        + (liveApi().isPresent() && awaitChecks().equals(FabricHealth.EMPTY)
+        + new RemoteClusterTable(status.clusters()).table()
+        + (checksFailed
             ? "\n! the health checks did not complete, so the recorded health is"
                 + " shown; to repeat the checks, run: selvedge doctor\n"
-            : health.values().stream().allMatch(each -> each.passes() || each.isOffline())
-                ? ""
-                : "\n" + UNHEALTHY_WARNING);
+            : "");
   }
 
-  private static TextTable nodes(StatusReply status, Map<String, NodeCheckResult> health) {
+  private static TextTable nodes(StatusReply status) {
 
     var nodes =
         new TextTable(
@@ -257,24 +231,24 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
             "FABRIC",
             "PODS",
             "SINCE",
+            "UNTIL",
             "LAST SEEN",
             "PROBLEM");
     nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
     for (var node : status.nodes()) {
-      var check = health.get(node.name());
+      var health = node.health();
       nodes.row(
           node.name(),
-          check == null ? node.health() == null ? "" : node.health().state() : check.state(),
-          check == null ? "" : Objects.toString(check.dropped(), ""),
+          health.state(),
+          Objects.toString(node.measured().dropped(), ""),
           String.join(",", node.roles()),
           node.site(),
           Objects.toString(node.fabricAddress(), ""),
           String.join(",", node.podCidrs()),
-          Terminal.time(node.since()),
+          Terminal.time(health.since()),
+          Terminal.time(health.until()),
           Terminal.time(node.lastSeen()),
-          node.problem() == null && check != null && !check.isOffline()
-              ? check.queryFailure()
-              : Objects.toString(node.problem(), ""));
+          Objects.toString(node.problem(), ""));
     }
     return nodes;
   }

@@ -5,8 +5,6 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
@@ -18,13 +16,13 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.EspSelection;
-import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.HealthInputs;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -140,15 +138,16 @@ class AuthorityCommandsTest {
     var until = Terminal.time(SampleAuditHistory.START.plusSeconds(300));
     assertThat(run("status", "--at", at)).isZero();
     assertThat(out.toString())
-        .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
+        .containsPattern("edge1 +down +edge +plant-a +%s +%s".formatted(since, until))
         .containsPattern("edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
   }
 
   @Test
-  void statusListsManifestErrorsFirst() {
+  void statusListsProblemsFirst() {
     assertThat(run("status")).isZero();
     assertThat(out.toString())
-        .contains("\n! a.yaml:1:1: is wrong; fix it\n! edge3 did not respond\nNODE");
+        .contains(
+            "\n! edge2: cni: no such directory\n", "\n! a.yaml:1:1: is wrong\n  fix: fix it\nNODE");
   }
 
   @Test
@@ -157,14 +156,14 @@ class AuthorityCommandsTest {
     assertThat(out.toString())
         .containsPattern("NODE +HEALTH ")
         .containsPattern("edge1 +healthy ")
-        .containsPattern("edge2 +degraded +4711 ")
-        .contains("! not all nodes report healthy tunnels; for details, run: selvedge doctor\n");
+        .containsPattern("edge2 +degraded ")
+        .contains("! edge3: the node is not responding\n");
     out.getBuffer().setLength(0);
     assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString())).isZero();
     assertThat(out.toString())
-        .as("no health was recorded at that time, so its columns are omitted")
-        .contains("NODE ")
-        .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
+        .as("edge2 had not reported yet, and the values of queries are not recorded")
+        .containsPattern("edge2 +unknown")
+        .doesNotContain("edge3", "LAST SEEN", "PROBLEM");
   }
 
   /** After a restore, an empty table would wrongly suggest that all data is lost. */
@@ -213,12 +212,7 @@ class AuthorityCommandsTest {
   void statusWaitsUntilAuditLogListsEveryNode() throws IOException {
     for (var node : List.of("edge1", "cloud1")) {
       socket.close();
-      var sample =
-          Json.write(SampleAuditHistory.diagnosticsReply(new DiagnosticsRequest.Checks(null)));
-      var body = (ObjectNode) new ObjectMapper().readTree(sample).get("body");
-      var healthy = ((ObjectNode) body.at("/nodes/0")).put("node", node);
-      body.putArray("nodes").add(healthy);
-      var health = Json.fromTree(Json.parse(body.toString()), FabricHealth.class);
+      var health = new ObservedFabric().add(node, node, HealthInputs.Trait.EDGE).health();
       open(
           new AuditApi(
               history.trail(),
@@ -309,12 +303,12 @@ class AuthorityCommandsTest {
             """
             NODE   HEALTH    TUNNELS         RECORDS
             edge1  healthy   2 of 2 healthy  synced
-            edge2  degraded  1 of 2 healthy  outdated
+            edge2  degraded  1 of 1 healthy  outdated
             edge3  unknown
-            - edge1: traffic to edge3 is relayed
-            ! edge2: the node has not applied the latest records yet; this is normal for a few seconds after a change
             ! edge2: cni: no such directory
-            ! edge3 did not respond
+            ! edge3: the node is not responding
+              fix: check that its agent is running
+            - edge1: traffic to edge3 is relayed
             1 of 3 nodes are healthy
             """);
   }

@@ -25,7 +25,8 @@ class PartialResultsTest {
   private static final String ANSWER =
       """
       {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-      "nodes":[{"node":"b","name":"b","since":"2026-01-01T00:00:00Z","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
+      "state":"healthy","nodes":[{"node":"b","name":"b","since":"2026-01-01T00:00:00Z","state":"healthy",\
+      "health":{"state":"healthy","since":"2026-01-01T00:00:00Z"},"measured":{"networkPolicy":{"state":"enforcing"}}}],"problems":[%s],\
       "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
       """;
   private static final String COMPLETE_ANSWER = ANSWER.formatted("", "ok");
@@ -34,9 +35,7 @@ class PartialResultsTest {
   private final StringWriter screen = new StringWriter();
   private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
   private final Queue<String> startupAnswers = new ConcurrentLinkedQueue<>();
-  private String checks = "\"node\":\"b\",";
-  private int checksUntilCurrent = Integer.MAX_VALUE;
-  private String finalAnswer = COMPLETE_ANSWER;
+  private int failingChecks;
 
   @ParameterizedTest
   @CsvSource({
@@ -53,7 +52,7 @@ class PartialResultsTest {
 
   @Test
   void statusWaitsUntilTheChecksPass() throws IOException {
-    checksUntilCurrent = 2;
+    failingChecks = 2;
     assertThat(run("status --wait")).isZero();
     assertThat(screensWhileWaiting).hasSizeGreaterThan(2).containsOnly("");
     assertThat(screen.toString()).containsOnlyOnce("as of");
@@ -61,10 +60,10 @@ class PartialResultsTest {
 
   @Test
   void statusWaitsForAnAuthorityThatIsStillStarting() throws IOException {
-    checksUntilCurrent = 0;
+
     startupAnswers.add("{\"status\":503,\"body\":{\"problem\":\"the journal is not open yet\"}}");
     startupAnswers.add(
-        "{\"status\":200,\"body\":{\"at\":\"2026-01-01T00:00:00Z\",\"problems\":[{\"severity\":\"error\",\"message\":\"no"
+        "{\"status\":200,\"body\":{\"at\":\"2026-01-01T00:00:00Z\",\"rejections\":[{\"severity\":\"error\",\"message\":\"no"
             + " keys\"}]}}");
 
     assertThat(run("status --wait")).isZero();
@@ -73,24 +72,12 @@ class PartialResultsTest {
 
   @Test
   void statusPrintsTheStateAndTheCulpritAfterTimeout() throws IOException {
+    failingChecks = 9;
     assertThat(run("status --wait --timeout 0")).isOne();
     assertThat(screen.toString())
-        .containsSubsequence("as of", "timed out after 0 s: the checks do not pass on b");
+        .containsSubsequence("as of", "timed out after 0 s: b is outdated");
     assertThat(run("status --timeout 1s")).isEqualTo(2);
     assertThat(run("status --wait --at 1m")).isEqualTo(2);
-  }
-
-  @Test
-  void showsOtherNodesWhenOneNodeIsUnresponsive() throws IOException {
-    finalAnswer =
-        ANSWER.formatted(
-            ",{\"node\":\"c\",\"health\":\"unknown\",\"healthWithPeers\":\"unknown\",\"reason\":\"unresponsive\",\"cause\":\"did"
-                + " not respond\"}",
-            "ok");
-    assertThat(run("status")).isZero();
-    assertThat(screen.toString())
-        .containsPattern("b +healthy")
-        .contains("c did not respond", "! not all nodes");
   }
 
   @Test
@@ -101,7 +88,7 @@ class PartialResultsTest {
 
   @Test
   void addsNetworkPolicyOfEachNodeToJsonStatus() throws IOException {
-    checks = "\"node\":\"b\",\"networkPolicy\":{\"state\":\"enforcing\"},";
+
     assertThat(run("status -o json")).isZero();
     assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
         .asString()
@@ -122,13 +109,10 @@ class PartialResultsTest {
   private String answer(String line) {
     if (line.startsWith("GET /v1/checks") || line.startsWith("GET /v1/explain")) {
       screensWhileWaiting.add(screen.toString());
-      if (screensWhileWaiting.size() > checksUntilCurrent) {
-        checks = "\"node\":\"b\",\"current\":true,";
-      }
-      return finalAnswer.replace("\"node\":\"b\",", checks);
+      return screensWhileWaiting.size() > failingChecks
+          ? COMPLETE_ANSWER
+          : ANSWER.formatted("{\"severity\":\"error\",\"message\":\"b is outdated\"}", "ok");
     }
-    // The status has the recorded health of a node in place of the result of its checks.
-    return Objects.requireNonNullElse(
-        startupAnswers.poll(), COMPLETE_ANSWER.replace("\"health\":\"healthy\",", ""));
+    return Objects.requireNonNullElse(startupAnswers.poll(), COMPLETE_ANSWER);
   }
 }

@@ -6,6 +6,7 @@ import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailableException;
+import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.HistoryQueryByNodeName;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.file.Resources;
@@ -15,11 +16,12 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.RemoteClustersReply;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -119,13 +121,16 @@ public final class AuditApi {
     if (at == null) {
       return ApiResponse.ok(
           StatusReply.of(
-              trail.status(now), liveStatus.get(), RemoteClustersReply.query(diagnostics)));
+              EvaluatedStatus.of(trail.status(now), Time.PRESENT, diagnostics), liveStatus.get()));
     }
     var status = trail.statusAt(at);
     var outside =
         at.isAfter(now.plus(MAX_CLOCK_SKEW)) || status.hasNothing() ? outside(at, now) : null;
     return outside == null
-        ? ApiResponse.ok(StatusReply.of(status, InMemoryAuthorityStatus.UNKNOWN, List.of()))
+        ? ApiResponse.ok(
+            StatusReply.of(
+                EvaluatedStatus.of(status, Time.PAST, diagnostics),
+                InMemoryAuthorityStatus.UNKNOWN))
         : ApiResponse.problem(404, outside);
   }
 
@@ -157,6 +162,9 @@ public final class AuditApi {
             request.flag("notes", true));
     var history = new HistoryQueryByNodeName(trail);
     var found = history.query(query);
+    var known = new HashMap<String, List<FabricStatus.NodeHealthPeriod>>();
+    Function<String, List<FabricStatus.NodeHealthPeriod>> outages =
+        node -> known.computeIfAbsent(node, trail::outagesOf);
     return switch (found.result()) {
       case HistoryResult.Entries entries ->
           ApiResponse.ok(
@@ -164,7 +172,7 @@ public final class AuditApi {
                   found.entity(),
                   entries.expiredUntil(),
                   entries.entries().stream()
-                      .map(each -> HistoryReply.entry(each, history::withNames))
+                      .map(each -> HistoryReply.entry(each, history::withNames, outages))
                       .toList()));
       case HistoryResult.EntityNotFound(var name, var suggestions) ->
           notFound(query.kind(), name, suggestions);

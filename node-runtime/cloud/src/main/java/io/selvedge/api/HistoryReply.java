@@ -2,12 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.HistoryEntry;
+import io.selvedge.actors.audit.SiteOutages;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record HistoryReply(
     @Nullable String entity, @Nullable Instant expiredUntil, List<Entry> entries) {
+  private static final Set<String> FAILURES = Set.of("lost", "down", "degraded", "unknown");
+
   /**
    * One event.
    *
@@ -50,11 +57,31 @@ public record HistoryReply(
   /** The rule that triggered an event, and the records that the rule used. */
   public record Cause(String rule, List<String> records) {}
 
-  /** Converts an entry of the audit log, with a function that replaces node IDs by names. */
-  static Entry entry(HistoryEntry entry, UnaryOperator<String> names) {
+  /**
+   * Converts an entry of the audit log.
+   *
+   * @param names replaces node IDs by names
+   * @param outages returns the outages of a node, which explain the failures of its tunnels
+   */
+  static Entry entry(
+      HistoryEntry entry,
+      UnaryOperator<String> names,
+      Function<String, List<FabricStatus.NodeHealthPeriod>> outages) {
     var id = entry.entity().id();
     var reporter = entry.reporter();
     var cause = entry.cause();
+    var happened = Instant.ofEpochMilli(entry.happened().millis());
+    var shown =
+        cause == null
+            ? null
+            : new Cause(names.apply(cause.rule()), cause.records().stream().map(names).toList());
+    if (entry.entity().kind() == EntityKind.TUNNEL && FAILURES.contains(entry.event())) {
+      for (var node : Stream.of(id.split("\\|")).map(names).toList()) {
+        if (outages.apply(node).stream().anyMatch(outage -> explains(outage, happened))) {
+          shown = new Cause(node + " is offline", List.of());
+        }
+      }
+    }
     return new Entry(
         entry.entity().kind(),
         id,
@@ -62,15 +89,19 @@ public record HistoryReply(
         entry.sequence(),
         entry.event(),
         names.apply(entry.message()),
-        Instant.ofEpochMilli(entry.happened().millis()),
+        happened,
         entry.happened().toString(),
         entry.nodeTime(),
         entry.receivedAt(),
         reporter,
         reporter == null ? null : names.apply(reporter),
-        cause == null
-            ? null
-            : new Cause(names.apply(cause.rule()), cause.records().stream().map(names).toList()),
+        shown,
         Json.parse(entry.details()));
+  }
+
+  /** An outage starts when its last tunnel fails, so the other tunnels fail a little earlier. */
+  private static boolean explains(FabricStatus.NodeHealthPeriod outage, Instant failure) {
+    return failure.isAfter(outage.since().minus(SiteOutages.DELAY))
+        && (outage.until() == null || failure.isBefore(outage.until()));
   }
 }

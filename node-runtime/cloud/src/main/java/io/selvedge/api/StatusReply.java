@@ -5,16 +5,24 @@ package io.selvedge.api;
 import io.selvedge.actors.audit.AuditFact;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.FabricProblem;
+import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of the fabric at one time, from {@code selvedge status}.
  *
  * @param fabric the fabric's settings, or null if the fabric did not exist yet
- * @param problems the errors in the desired state; empty for a past time
+ * @param problems one problem for each cause, as in {@code selvedge doctor}
+ * @param rejections the errors in the desired state; empty for a past time
  * @param desired the hash of the current desired state; null for a past time, or if the node reads
  *     no manifests
  * @param clusters the remote clusters; empty for a past time
@@ -26,7 +34,9 @@ public record StatusReply(
     List<FabricStatus.Tunnel> tunnels,
     List<FabricStatus.Community> communities,
     List<FabricStatus.Service> services,
-    List<Problem> problems,
+    List<FabricHealth.Site> sites,
+    List<FabricProblem> problems,
+    List<Problem> rejections,
     @Nullable String desired,
     List<RemoteClusterReport> clusters) {
   /**
@@ -34,7 +44,7 @@ public record StatusReply(
    *
    * @param fabricAddress null if no address was allocated yet
    * @param problem the reason why the node's allocation was rejected
-   * @param health null if the node has not reported its health
+   * @param measured the values from the last query of the node
    * @param lastSeen the time at which the node last responded; null for a past time
    */
   public record Node(
@@ -49,11 +59,12 @@ public record StatusReply(
       @Nullable String fabricAddress,
       List<String> podCidrs,
       @Nullable String problem,
-      FabricStatus.@Nullable NodeHealthPeriod health,
+      FabricStatus.NodeHealthPeriod health,
+      NodeObservation.Measurements measured,
       @Nullable Instant lastSeen) {}
 
-  static StatusReply of(
-      FabricStatus status, InMemoryAuthorityStatus live, List<RemoteClusterReport> clusters) {
+  static StatusReply of(EvaluatedStatus evaluated, InMemoryAuthorityStatus live) {
+    var status = evaluated.status();
     var nodes =
         status.nodes().stream()
             .map(each ->
@@ -69,18 +80,33 @@ public record StatusReply(
                     each.fabricAddress(),
                     each.podCidrs(),
                     each.problem(),
-                    each.health(),
+                    evaluated.period(each),
+                    Optional.ofNullable(evaluated.node(each.name()))
+                        .map(NodeHealth::measured)
+                        .orElse(NodeObservation.Measurements.NONE),
                     live.seen().get(each.name())))
             .toList();
     return new StatusReply(
         status.at(),
         status.fabric(),
         nodes,
-        status.tunnels(),
+        evaluated.tunnels(),
         status.communities(),
         status.services(),
+        evaluated.health().sites(),
+        evaluated.health().problems(),
         live.problems(),
         live.wanted(),
-        clusters);
+        evaluated.health().clusters());
+  }
+
+  /** Returns the problems, and the rejections that they do not include, for a terminal. */
+  public List<Problem> allProblems() {
+    var messages = problems.stream().map(FabricProblem::message).collect(Collectors.toSet());
+    var others =
+        rejections.stream()
+            .filter(each -> !messages.contains(each.message()))
+            .filter(each -> !each.code().equals(FabricProblem.NOT_JOINED));
+    return Stream.concat(problems.stream().map(FabricProblem::toProblem), others).toList();
   }
 }

@@ -7,11 +7,9 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.manifest.IntentHash;
-import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Texts;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.paths.PathHealth;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -83,7 +81,8 @@ public final class ManifestRollout {
     var changeId = IntentHash.of(proposal.desired().good());
 
     var forecast = proposal.forecast();
-    Set<Problem> known = timeout.isPositive() ? Set.copyOf(observer.status().problems()) : Set.of();
+    Set<Problem> known =
+        timeout.isPositive() ? Set.copyOf(observer.status().rejections()) : Set.of();
     var pendingNodes = new PendingRolloutNodes(proposal.location().directories().pendingNodes());
     var affected =
         forecast.affectedNodes().isEmpty() && proposal.edits().isEmpty()
@@ -135,7 +134,7 @@ public final class ManifestRollout {
     progress("waiting for the authority to accept the change");
     while (true) {
       var status = ask(observer::status, new DesiredStateStatus("", List.of()));
-      var newProblems = new ArrayList<>(status.problems());
+      var newProblems = new ArrayList<>(status.rejections());
       newProblems.removeIf(known::contains);
       if (status.desired().equals(changeId)) {
         return Texts.of(newProblems);
@@ -194,7 +193,7 @@ public final class ManifestRollout {
 
   /** Returns the affected nodes that are out of date or unhealthy, each with the reason. */
   private static SortedMap<String, String> lagging(
-      SortedSet<String> affected, List<NodeCheckResult> checks) {
+      SortedSet<String> affected, List<NodeHealth> checks) {
     var lagging = new TreeMap<String, String>();
     affected.forEach(node -> lagging.put(node, "no status reported"));
     for (var node : checks) {
@@ -204,15 +203,15 @@ public final class ManifestRollout {
   }
 
   /** Returns the reason why a node is not ready, or null if it is up to date and healthy. */
-  private static @Nullable String pendingReason(NodeCheckResult node) {
+  private static @Nullable String pendingReason(NodeHealth node) {
     if (node.isIdleSpare()) {
       return null;
     }
     if (!node.current()) {
-      return node.responded() ? "not applied yet" : node.queryFailure();
+      return node.responded() ? "not applied yet" : node.cause();
     }
-    if (node.health() != PathHealth.HEALTHY) {
-      return EnumNames.lower(node.health());
+    if (node.state() != NodeHealth.State.HEALTHY) {
+      return node.state().toString();
     }
     return node.passes() ? null : "not all tunnels are healthy";
   }

@@ -17,7 +17,7 @@ public interface RolloutObserver {
    *
    * @param desired the hash of the desired state that the authority has accepted
    */
-  record DesiredStateStatus(String desired, List<Problem> problems) {}
+  record DesiredStateStatus(String desired, List<Problem> rejections) {}
 
   DesiredStateStatus status() throws IOException;
 

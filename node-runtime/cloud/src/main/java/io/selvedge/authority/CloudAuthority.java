@@ -4,8 +4,6 @@ package io.selvedge.authority;
 
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
-import io.selvedge.actors.audit.AuditStatusReader;
-import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
@@ -40,9 +38,8 @@ import io.selvedge.model.Texts;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -52,12 +49,10 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -85,11 +80,11 @@ public final class CloudAuthority implements NodeAuthority {
   private final AkkaClusterComponent component;
   private final AuditApi audit;
   private final ConsoleServer console;
-  private final AuditStatusReader statusReader;
+  
   private final @Nullable IntentController controller;
   private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
-  private volatile OfflineEdges offline = OfflineEdges.NONE;
-  private volatile BiConsumer<OfflineEdges, Set<String>> revoker = (_, _) -> {};
+
+  private volatile BiConsumer<Map<String, Instant>, FabricHealth> revoker = (_, _) -> {};
 
   private CloudAuthority(
       Journal journal,
@@ -97,14 +92,13 @@ public final class CloudAuthority implements NodeAuthority {
       AkkaClusterComponent component,
       AuditApi audit,
       ConsoleServer console,
-      AuditStatusReader statusReader,
       @Nullable IntentController controller) {
     this.journal = journal;
     this.entities = entities;
     this.component = component;
     this.audit = audit;
     this.console = console;
-    this.statusReader = statusReader;
+    
     this.controller = controller;
   }
 
@@ -232,19 +226,18 @@ public final class CloudAuthority implements NodeAuthority {
                   InstantSource.system()),
               ConsoleServer.DEFAULT_PORT);
       var authority =
-          new CloudAuthority(
-              journal, entities, component, audit, console, statusReader, controller);
+          new CloudAuthority(journal, entities, component, audit, console, controller);
       if (controller != null) {
         authority.runInBackground(
-            "outages",
-            new OutageMonitor(
+            "health",
+            new HealthMonitor(
                 trail,
+                statusReader,
                 entities,
                 records.view(),
                 controller::intent,
-                api.lastSeen(),
-                edges -> authority.offline = edges,
-                (edges, reached) -> authority.revoker.accept(edges, reached)));
+                api.diagnostics(),
+                (outages, health) -> authority.revoker.accept(outages, health)));
       }
       return authority;
     } catch (JournalException failure) {
@@ -299,6 +292,7 @@ public final class CloudAuthority implements NodeAuthority {
                 grant.fabricAddress().toString(),
                 Texts.of(grant.podCidrs()),
                 null,
+                null,
                 null))
         .sorted(Comparator.comparing(FabricStatus.Node::name))
         .toList();
@@ -310,25 +304,8 @@ public final class CloudAuthority implements NodeAuthority {
   }
 
   @Override
-  public Map<String, NodeCheckResult> reportedHealth() {
-    var results = new HashMap<String, NodeCheckResult>();
-    try {
-      for (var node : statusReader.current(Instant.now()).nodes()) {
-        var health = node.health();
-        if (health != null) {
-          results.put(
-              node.name(), NodeCheckResult.reported(node.name(), health.state(), health.cause()));
-        }
-      }
-    } catch (AuditUnavailableException unavailable) {
-      return Map.of();
-    }
-    return results;
-  }
-
-  @Override
-  public OfflineEdges offlineEdges() {
-    return offline;
+  public Map<String, Boolean> kubelets() {
+    return controller == null ? Map.of() : controller.kubelets();
   }
 
   @Override
@@ -396,10 +373,10 @@ public final class CloudAuthority implements NodeAuthority {
   }
 
   /**
-   * Sets the receiver of the current outages and of the names of the nodes that the cloud reaches.
-   * It is called about once a minute or more often, but only while the authority works.
+   * Sets the receiver of the start of each recorded outage, and of the fabric's health. It is
+   * called about once a minute or more often, but only while the authority works.
    */
-  public void setOfflineEdgeRevoker(BiConsumer<OfflineEdges, Set<String>> receiver) {
+  public void setOfflineEdgeRevoker(BiConsumer<Map<String, Instant>, FabricHealth> receiver) {
     revoker = receiver;
   }
 

@@ -487,6 +487,16 @@ final class IntentController implements AutoCloseable {
     unfulfilled.addAll(nodeProblems.values());
   }
 
+  /** Returns whether Kubernetes reaches each node, by name, or nothing without Kubernetes. */
+  Map<String, Boolean> kubelets() {
+    var desired = intent();
+    var unknown = loader.unknownNodes();
+    return status == null || desired == null
+        ? Map.of()
+        : desired.nodes().keySet().stream()
+            .collect(Collectors.toMap(name -> name, name -> !unknown.contains(name)));
+  }
+
   /** Describes a node that has not joined, and whose agent pod needs no invitation from a user. */
   private Problem awaitingAgent(String node) {
     var problem =

@@ -175,7 +175,7 @@ final class IntentLoader implements AutoCloseable {
 
   private void accept(IntentResult.Loaded loaded) {
     intent = loaded.intent();
-    unknownNodes = unknownNodeIndex.namesIn(loaded.good());
+    unknownNodes = Set.copyOf(unknownNodeIndex.namesIn(loaded.good()));
     reservedCidrs = new ReservedCidrs(loaded.good());
     accepted = loaded.good();
     acceptedHash = effectiveIntent.id(accepted);

@@ -15,7 +15,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -124,7 +124,7 @@ record CloudNodeOperatorAdapter(
   }
 
   @Override
-  public Map<String, NodeCheckResult> pollNodes(List<String> first) {
+  public Map<String, NodeHealth> pollNodes(List<String> first) {
     return host.diagnostics()
         .apply(new DiagnosticsRequest.Checks(null, null, String.join(",", first)))
         .replyIfOk(FabricHealth.class)

@@ -7,19 +7,20 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,7 @@ final class OfflineEdgeRevoker {
    *
    * @param limit zero disables revocation, and discards the counted times
    */
-  void update(Duration limit, View view, OfflineEdges offline, Set<String> reached) {
+  void update(Duration limit, View view, Map<String, Instant> offlineSince, FabricHealth health) {
     var elapsed = Duration.ofNanos(nanoTime.getAsLong() - lastNanos);
     if (elapsed.compareTo(INTERVAL) < 0) {
       return;
@@ -77,15 +78,16 @@ final class OfflineEdgeRevoker {
     lastNanos += elapsed.toNanos();
     int online = 0;
     var edges = new HashMap<String, NodeGrant>();
-    for (var trusted : view.grants().values()) {
-      var grant = trusted.payload();
-      var since = offline.since().get(grant.name());
-      if (grant.isEdge() && reached.contains(grant.name())) {
+    var nodes = health.nodesByName();
+    for (var grant : view.nodeGrants().filter(NodeGrant::isEdge).toList()) {
+      var since = offlineSince.get(grant.name());
+      var node = nodes.get(grant.name());
+      if (node == null || node.state() == NodeHealth.State.UNKNOWN) {
+        continue;
+      }
+      if (!node.isOffline()) {
         online++;
-      } else if (grant.isEdge()
-          && since != null
-          && limit.isPositive()
-          && !offline.expected().contains(grant.name())) {
+      } else if (since != null && limit.isPositive() && !node.isExpectedOffline()) {
         // New keys or a new outage start a new count.
         edges.put(grant.recordKey().hex() + "@" + since.toEpochMilli(), grant);
       }

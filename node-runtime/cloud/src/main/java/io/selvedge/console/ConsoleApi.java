@@ -4,6 +4,7 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditUnavailableException;
+import io.selvedge.api.EvaluatedStatus;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.console.ConsoleReplies.ChangeTimeline;
 import io.selvedge.console.ConsoleReplies.CommunityRow;
@@ -15,7 +16,6 @@ import io.selvedge.console.ConsoleReplies.PagePosition;
 import io.selvedge.console.ConsoleReplies.PreviousAndNextChange;
 import io.selvedge.console.ConsoleReplies.TunnelDetails;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
-import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.json.Json;
@@ -25,6 +25,8 @@ import io.selvedge.model.NodeSelection;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.PodsReply;
 import io.selvedge.node.diagnostics.QueryException;
 import io.selvedge.node.diagnostics.RequestUri;
@@ -147,17 +149,18 @@ final class ConsoleApi implements AutoCloseable {
     return past.get(
         at,
         () -> {
+          var evaluated =
+              EvaluatedStatus.of(sources.audit().statusAt(at), Time.PAST, sources.diagnostics());
           var snapshot =
               new ConsoleSnapshot(
-                  sources.audit().statusAt(at),
-                  new ConsoleSnapshot.LiveFacts(
-                      Map.of(), Set.of(), Map.of(), sources.intent().get()));
+                  evaluated,
+                  new ConsoleSnapshot.LiveFacts(Map.of(), Map.of(), sources.intent().get()));
           return new ConsoleState(
               at,
               sources.clock().instant(),
               0,
               snapshot,
-              new ConsoleProblemFinder(snapshot, at).problems(),
+              ConsoleProblem.of(evaluated.health(), snapshot, at),
               List.of(),
               null);
         });
@@ -181,7 +184,7 @@ final class ConsoleApi implements AutoCloseable {
             state.version(),
             sources.cluster(),
             sources.node(),
-            ConsoleSnapshot.count(nodes, NodeRow::state, NodeState.class),
+            ConsoleSnapshot.count(nodes, NodeRow::state, NodeHealth.State.class),
             ConsoleSnapshot.count(tunnels, TunnelRow::state, TunnelState.class),
             state.checkedAt(),
             first(MAX_PROBLEMS, state.problems()),
@@ -201,7 +204,7 @@ final class ConsoleApi implements AutoCloseable {
         state(request, "q", "site", "state", "community", "sort", "order", "offset", "limit");
     var site = filter(request, "site");
     var community = filter(request, "community");
-    var wanted = choice(request, "state", NodeState.values());
+    var wanted = choice(request, "state", NodeHealth.State.values());
     var matches = search(request);
     var order =
         Objects.requireNonNullElse(choice(request, "sort", NodeOrder.values()), NodeOrder.NAME);
@@ -254,7 +257,7 @@ final class ConsoleApi implements AutoCloseable {
                             .flatMap(member -> Stream.ofNullable(state.snapshot().node(member)))
                             .toList(),
                         NodeRow::state,
-                        NodeState.class)));
+                        NodeHealth.State.class)));
     return page(state, request, "communities", found.toList(), MAX_PAGE);
   }
 
@@ -351,12 +354,7 @@ final class ConsoleApi implements AutoCloseable {
     var tunnels = state.snapshot().tunnelsOf(name);
     var problems =
         state.problems().stream()
-            .filter(each ->
-                name.equals(each.node())
-                    || name.equals(each.peer())
-                    || (each.node() == null
-                        && node.site().equals(each.site())
-                        && node.state() != NodeState.HEALTHY))
+            .filter(each -> each.nodes().contains(name))
             .limit(MAX_PROBLEMS)
             .toList();
     var history = recentHistory(state, "node", name);
@@ -405,7 +403,8 @@ final class ConsoleApi implements AutoCloseable {
   private RecentHistory recentHistory(ConsoleState state, String kind, String name) {
     var at = state.at();
     // A failed database would delay the rest of the response until the query times out.
-    if (state.problems().stream().anyMatch(problem -> problem.kind().equals("audit"))) {
+    if (state.problems().stream()
+        .anyMatch(problem -> problem.kind().equals(ConsoleProblem.AUDIT))) {
       return new RecentHistory(List.of(), "the audit log cannot be read");
     }
     try {

@@ -7,10 +7,10 @@ import io.selvedge.api.HistoryReply;
 import io.selvedge.console.ConsoleSnapshot.InterSiteTunnelTotals;
 import io.selvedge.console.ConsoleSnapshot.NetworkPartitionRow;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
-import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.SiteRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.time.Instant;
 import java.util.Collection;
@@ -29,7 +29,7 @@ final class ConsoleReplies {
       long version,
       String cluster,
       String servedBy,
-      Map<NodeState, Integer> nodes,
+      Map<NodeHealth.State, Integer> nodes,
       Map<TunnelState, Integer> tunnels,
       @Nullable Instant checkedAt,
       List<ConsoleProblem> problems,
@@ -55,7 +55,7 @@ final class ConsoleReplies {
       String selection,
       int memberCount,
       List<String> members,
-      Map<NodeState, Integer> nodes) {}
+      Map<NodeHealth.State, Integer> nodes) {}
 
   record NodeDetails(
       NodeRow node,

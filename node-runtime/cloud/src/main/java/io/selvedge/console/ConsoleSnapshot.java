@@ -4,11 +4,11 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
+import io.selvedge.api.EvaluatedStatus;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeStatistics;
-import io.selvedge.node.status.LocalNodeHealth;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,11 +17,9 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,19 +33,6 @@ final class ConsoleSnapshot {
   static final String NO_SITE = "(no site)";
 
   private static final int MAX_PARTITION_NAMES = 50;
-
-  /** The time by which a node's own report of a fault may precede the failure of its tunnels. */
-  private static final Duration FAULT_LEAD_TIME = Duration.ofMinutes(1);
-
-  /** The state of a node, from worst to best. */
-  enum NodeState {
-    DOWN,
-    /** The cloud has lost contact with the node, which may or may not be running. */
-    OFFLINE,
-    DEGRADED,
-    UNKNOWN,
-    HEALTHY
-  }
 
   /** The state of a tunnel, from worst to best. */
   enum TunnelState {
@@ -84,7 +69,7 @@ final class ConsoleSnapshot {
       String zone,
       String region,
       List<String> roles,
-      NodeState state,
+      NodeHealth.State state,
       @Nullable String cause,
       Instant since,
       @Nullable Instant lastSeen,
@@ -147,7 +132,7 @@ final class ConsoleSnapshot {
       String region,
       boolean cloud,
       int nodeCount,
-      Map<NodeState, Integer> nodes,
+      Map<NodeHealth.State, Integer> nodes,
       Map<TunnelState, Integer> tunnels,
       Map<TunnelState, Integer> uplinks,
       int expectedOffline) {}
@@ -162,14 +147,9 @@ final class ConsoleSnapshot {
     }
   }
 
-  /**
-   * The facts that the audit log lacks. For a past time, only the present labels are known.
-   *
-   * @param unresponsive the nodes that have not replied recently
-   */
+  /** The facts that the audit log lacks. For a past time, only the present labels are known. */
   record LiveFacts(
       Map<String, Instant> lastSeen,
-      Set<String> unresponsive,
       Map<String, NodeStatistics> statistics,
       @Nullable Intent intent) {}
 
@@ -181,18 +161,18 @@ final class ConsoleSnapshot {
     private final boolean connector;
     private final List<TunnelRow> tunnels = new ArrayList<>();
     private final List<NodeRowBuilder> neighbors = new ArrayList<>();
-    private NodeState state = NodeState.UNKNOWN;
-    private @Nullable String cause;
-    private Instant since;
+    private final FabricStatus.NodeHealthPeriod period;
+    private final NodeHealth.State state;
+    private final boolean expectedOffline;
     private @Nullable TunnelState uplink;
-    private Instant uplinkChanged = Instant.EPOCH;
-    private boolean hasLostUplink;
     private boolean reportedLostUplink;
-    private @Nullable Instant contactLost;
     private @Nullable String partition;
 
     NodeRowBuilder(
-        FabricStatus.Node node, @Nullable Intent intent, Map<String, SiteTotalsCollector> sites) {
+        FabricStatus.Node node,
+        EvaluatedStatus evaluated,
+        @Nullable Intent intent,
+        Map<String, SiteTotalsCollector> sites) {
       this.node = node;
       var label = intent == null ? null : intent.labels(node.name()).get(Intent.NodeIntent.SITE);
       boolean hasSite = !node.site().equals(node.name()) || node.site().equals(label);
@@ -202,7 +182,10 @@ final class ConsoleSnapshot {
               name -> new SiteTotalsCollector(name, node.region()));
       this.site = sums.name();
       this.connector = node.roles().contains(Role.CONNECTOR.toString());
-      this.since = node.since();
+      this.period = evaluated.period(node);
+      var health = evaluated.node(node.name());
+      this.state = health == null ? NodeHealth.State.UNKNOWN : health.state();
+      this.expectedOffline = health != null && health.isExpectedOffline();
     }
 
     boolean isEdge() {
@@ -211,15 +194,18 @@ final class ConsoleSnapshot {
 
     /** Returns whether the node is offline, and has not reported on this period afterwards. */
     boolean isUnobserved() {
-      return state == NodeState.OFFLINE && !reportedLostUplink;
+      return isOffline() && !reportedLostUplink;
+    }
+
+    boolean isOffline() {
+      return state == NodeHealth.State.OFFLINE;
     }
 
     void addUplink(FabricStatus.Tunnel tunnel) {
       var found = TunnelState.of(tunnel.state());
       uplink = uplink == null || found.compareTo(uplink) > 0 ? found : uplink;
       if (found == TunnelState.LOST) {
-        hasLostUplink = true;
-        uplinkChanged = tunnel.since().isAfter(uplinkChanged) ? tunnel.since() : uplinkChanged;
+
         reportedLostUplink |=
             tunnel.ends().stream()
                 .anyMatch(end ->
@@ -227,49 +213,11 @@ final class ConsoleSnapshot {
       }
     }
 
-    void decideState(LiveFacts contact) {
-      var health = node.health();
-
-      boolean cutOff =
-          !connector
-              && hasLostUplink
-              && (uplink == TunnelState.LOST || uplink == TunnelState.PENDING);
-      if (health != null) {
-        state = NodeState.valueOf(health.state().toUpperCase(Locale.ROOT));
-        cause = health.cause();
-        since = health.since();
-      }
-      if (cutOff || state == NodeState.OFFLINE) {
-        contactLost = cutOff ? uplinkChanged : since;
-      } else if (contact.unresponsive().contains(node.name())) {
-        contactLost = contact.lastSeen().get(node.name());
-      }
-      var lost = contactLost;
-      boolean hasFault =
-          (state == NodeState.DOWN || state == NodeState.DEGRADED)
-              && !String.valueOf(cause).startsWith(LocalNodeHealth.ISOLATED_MESSAGE);
-      // A fault explains the lost contact only if it began at about the same time.
-      if (lost == null
-          || (hasFault
-              && since.isAfter(lost.minus(FAULT_LEAD_TIME))
-              && !(reportedLostUplink && state == NodeState.DEGRADED))) {
-        return;
-      }
-      since = lost;
-      state = NodeState.OFFLINE;
-      if (!hasFault || !reportedLostUplink) {
-        cause =
-            reportedLostUplink
-                ? "the node was running, but reached no connector"
-                : FabricStatus.NodeHealthPeriod.UNREACHABLE;
-      }
-    }
-
     NodeRow row(LiveFacts contact) {
       var counts = zeros(TunnelState.class);
       tunnels.forEach(tunnel -> counts.merge(tunnel.state(), 1, Integer::sum));
       var seen = contact.lastSeen().get(node.name());
-      var intent = contact.intent();
+
       return new NodeRow(
           node.name(),
           site,
@@ -277,16 +225,16 @@ final class ConsoleSnapshot {
           node.region(),
           node.roles(),
           state,
-          cause,
-          since,
-          seen == null && state == NodeState.OFFLINE ? contactLost : seen,
+          period.cause(),
+          period.since(),
+          seen == null && isOffline() ? period.since() : seen,
           node.fabricAddress(),
           node.podCidrs(),
           node.communities(),
           counts,
           uplink,
           partition,
-          state == NodeState.OFFLINE && intent != null && intent.isExpectedOffline(node.name()),
+          expectedOffline,
           contact.statistics().get(node.name()));
     }
   }
@@ -299,12 +247,13 @@ final class ConsoleSnapshot {
   private final List<SiteRow> sites = new ArrayList<>();
   private final List<InterSiteTunnelTotals> links = new ArrayList<>();
 
-  ConsoleSnapshot(FabricStatus status, LiveFacts contact) {
-    this.status = status;
+  ConsoleSnapshot(EvaluatedStatus evaluated, LiveFacts contact) {
+    this.status = evaluated.status();
     var sums = new HashMap<String, SiteTotalsCollector>();
     status
         .nodes()
-        .forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, contact.intent(), sums)));
+        .forEach(node ->
+            drafts.put(node.name(), new NodeRowBuilder(node, evaluated, contact.intent(), sums)));
     for (var tunnel : status.tunnels()) {
       var a = draft(tunnel.low());
       var b = draft(tunnel.high());
@@ -315,8 +264,7 @@ final class ConsoleSnapshot {
         b.addUplink(tunnel);
       }
     }
-    drafts.values().forEach(draft -> draft.decideState(contact));
-    status.tunnels().forEach(this::addTunnel);
+    evaluated.tunnels().forEach(this::addTunnel);
     tunnels.sort(Comparator.comparing(TunnelRow::state));
     drafts.values().forEach(this::findPartition);
     drafts.forEach((name, draft) -> {
@@ -428,7 +376,7 @@ final class ConsoleSnapshot {
       b.sums.addTunnelTo(a.site, a.connector, row.state());
     }
     // A relayed tunnel needs a connector, so it does not hold a partition together.
-    if (reported == TunnelState.DIRECT && a.contactLost != null && b.contactLost != null) {
+    if (reported == TunnelState.DIRECT && a.isOffline() && b.isOffline()) {
       a.neighbors.add(b);
       b.neighbors.add(a);
     }
@@ -461,7 +409,7 @@ final class ConsoleSnapshot {
             members.size(),
             members.stream().map(each -> each.site).distinct().sorted().toList(),
             members.stream()
-                .flatMap(each -> Stream.ofNullable(each.contactLost))
+                .map(each -> each.period.since())
                 .max(Comparator.naturalOrder())
                 .orElseThrow(),
             members.stream().noneMatch(NodeRowBuilder::isUnobserved)));

@@ -3,26 +3,25 @@
 package io.selvedge.console;
 
 import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.api.EvaluatedStatus;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
-import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
+import io.selvedge.node.diagnostics.FabricProblem;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
-import io.selvedge.node.diagnostics.RemoteClustersReply;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,8 +45,8 @@ final class LiveConsoleState implements AutoCloseable {
   /** The age of the last read at which the audit log is reported as unavailable. */
   private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The time without a reply after which a node is unresponsive: three probe intervals. */
-  static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
+  /** The age at which the health is evaluated again although the audit log has not changed. */
+  private static final Duration MAX_HEALTH_AGE = Duration.ofSeconds(2);
 
   /** The age at which an unchanged state is computed again, to update its timestamps. */
   private static final Duration MAX_STATE_AGE = Duration.ofSeconds(5);
@@ -55,14 +54,12 @@ final class LiveConsoleState implements AutoCloseable {
   /** The minimum time between two health checks, each of which costs an edge about 22 kB. */
   static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
 
-  private static final int MAX_REFRESHED_NODES = 32;
-
   private final ConsoleDataSources sources;
   private final Runnable onIdle;
 
   private volatile @Nullable VersionedAuditStatus audit;
   private volatile @Nullable String auditFailure;
-  private volatile @Nullable HealthCheckRun checks;
+  private volatile @Nullable Instant checked;
   private volatile Instant lastRequest = Instant.EPOCH;
 
   // These fields are guarded by this.
@@ -77,15 +74,14 @@ final class LiveConsoleState implements AutoCloseable {
   private boolean closed;
 
   /** A status from the audit log, with a number that increases when the status changes. */
-  private record VersionedAuditStatus(FabricStatus status, long revision, Instant time) {}
-
-  private record HealthCheckRun(FabricHealth findings, Instant time) {}
+  private record VersionedAuditStatus(
+      EvaluatedStatus evaluated, long revision, Instant time, Instant evaluatedAt) {}
 
   /** The inputs whose change makes viewers reload. */
   private record ReloadTriggers(
       long revision,
       @Nullable String auditFailure,
-      Set<String> unresponsive,
+      List<FabricProblem> problems,
       List<Problem> rejections,
       List<Map<String, @Nullable Object>> clusters,
       @Nullable Instant checked) {}
@@ -153,26 +149,42 @@ final class LiveConsoleState implements AutoCloseable {
     poller = null;
     audit = null;
     auditFailure = null;
-    checks = null;
+    checked = null;
     computed = null;
     checkStarted = Instant.EPOCH;
-    sources.audit().release();
+
     onIdle.run();
     return false;
   }
 
   @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
   private void read() {
+    var last = audit;
+    var now = sources.clock().instant();
+    FabricStatus status;
+    var readAt = now;
     try {
-      var status = sources.audit().current(sources.clock().instant());
-      var last = audit;
-      long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
-      audit = new VersionedAuditStatus(status, revision, sources.clock().instant());
+      status = sources.audit().current(now);
       auditFailure = null;
     } catch (RuntimeException failed) {
       LOG.debug("failed to read the audit log for the console", failed);
       auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
+      if (last == null) {
+        return;
+      }
+      status = last.evaluated().status();
+      readAt = last.time();
     }
+    boolean isSame = last != null && last.evaluated().status() == status;
+    long revision = last == null ? 1 : last.revision() + (isSame ? 0 : 1);
+    audit =
+        last != null && isSame && !isOlder(last.evaluatedAt(), MAX_HEALTH_AGE)
+            ? new VersionedAuditStatus(last.evaluated(), revision, readAt, last.evaluatedAt())
+            : new VersionedAuditStatus(evaluate(status), revision, readAt, now);
+  }
+
+  private EvaluatedStatus evaluate(FabricStatus status) {
+    return EvaluatedStatus.of(status, Time.PRESENT, sources.diagnostics());
   }
 
   private synchronized ConsoleState current() {
@@ -184,22 +196,19 @@ final class LiveConsoleState implements AutoCloseable {
       return last.state();
     }
     compared = now;
-    var live = sources.live().get();
-    var clusters = RemoteClustersReply.query(sources.diagnostics());
-    var checked = checks;
+    var evaluated = read == null ? evaluate(statusFromRecords(now)) : read.evaluated();
+    var health = evaluated.health();
+    var clusters = health.clusters();
     var inputs =
         new ReloadTriggers(
             revision,
             auditFailure == null && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
                 ? "the audit database has not answered yet"
                 : auditFailure,
-            live.seen().entrySet().stream()
-                .filter(each -> each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet()),
-            live.problems(),
+            health.problems(),
+            health.rejections(),
             clusters.stream().map(LiveConsoleState::withoutAge).toList(),
-            checked == null ? null : checked.time());
+            checked);
     if (last == null || !last.inputs().equals(inputs)) {
       version++;
     } else if (!isOlder(last.time(), MAX_STATE_AGE)) {
@@ -208,10 +217,9 @@ final class LiveConsoleState implements AutoCloseable {
     var asOf = read == null ? now : read.time();
     var snapshot =
         new ConsoleSnapshot(
-            read == null ? statusFromRecords(now) : read.status(),
+            evaluated,
             new ConsoleSnapshot.LiveFacts(
-                live.seen(),
-                inputs.unresponsive(),
+                sources.live().get().seen(),
                 sources
                     .diagnostics()
                     .apply(new DiagnosticsRequest.Statistics())
@@ -219,26 +227,18 @@ final class LiveConsoleState implements AutoCloseable {
                     .map(NodeStatistics.ByNode::nodes)
                     .orElse(Map.of()),
                 sources.intent().get()));
-    // The audit log has only the start of a fault's description, and often not its fix.
-    snapshot.nodes().stream()
-        .filter(node ->
-            (node.state() == NodeState.DOWN || node.state() == NodeState.DEGRADED)
-                && ConsoleProblemFinder.ownProblem(node) == null)
-        .limit(MAX_REFRESHED_NODES)
-        .forEach(this::refresh);
-    var finder = new ConsoleProblemFinder(snapshot, asOf);
+    var problems = new ArrayList<>(ConsoleProblem.of(health, snapshot, asOf));
     var failure = inputs.auditFailure();
     if (failure != null) {
-      finder.addAuditFailure(failure, now);
-    }
-    finder.addClusters(clusters, now);
-    finder.addRejections(live.problems(), now);
-    if (checked != null) {
-      finder.addChecks(checked.findings(), checked.time());
+      var unreadable =
+          Problem.error(
+              "the audit log cannot be read, so the states of nodes and tunnels may be outdated",
+              "check the authority's database; the network does not depend on it");
+      problems.addFirst(
+          ConsoleProblem.of(unreadable.withCode(ConsoleProblem.AUDIT).withDetails(failure), now));
     }
     var state =
-        new ConsoleState(
-            null, asOf, version, snapshot, finder.problems(), clusters, inputs.checked());
+        new ConsoleState(null, asOf, version, snapshot, problems, clusters, inputs.checked());
     computed = new CachedState(inputs, state, now);
     checkIfDue(now);
     return state;
@@ -278,10 +278,10 @@ final class LiveConsoleState implements AutoCloseable {
 
   private void check(Instant started) {
     try {
-      var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-      answer
-          .replyIfOk(FabricHealth.class)
-          .ifPresent(health -> checks = new HealthCheckRun(health, started));
+      // The node stores the replies, so the next evaluation includes them.
+      if (sources.diagnostics().apply(new DiagnosticsRequest.Checks(null)).status() == 200) {
+        checked = started;
+      }
     } catch (RuntimeException failed) {
       LOG.debug("failed to run the health checks for the console", failed);
     }

@@ -3,7 +3,7 @@
 package io.selvedge.console;
 
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
-import io.selvedge.console.ConsoleSnapshot.NodeState;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import java.util.Comparator;
 import java.util.Objects;
@@ -30,7 +30,7 @@ enum NodeOrder {
     var statistics = Objects.requireNonNullElse(node.statistics(), UNKNOWN);
     var measured = statistics.measured();
     // The last values of an offline node do not describe its link.
-    var current = node.state() == NodeState.OFFLINE ? UNKNOWN.measured() : measured;
+    var current = node.state() == NodeHealth.State.OFFLINE ? UNKNOWN.measured() : measured;
     return switch (this) {
       case NAME -> node.name();
       case STATE -> node.state();

@@ -4,9 +4,9 @@ package io.selvedge.console;
 
 import io.selvedge.console.ConsoleSnapshot.InterSiteTunnelTotals;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
-import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.SiteRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 final class SiteTotalsCollector {
   private final String name;
   private final String region;
-  private final Map<NodeState, Integer> nodes = ConsoleSnapshot.zeros(NodeState.class);
+  private final Map<NodeHealth.State, Integer> nodes =
+      ConsoleSnapshot.zeros(NodeHealth.State.class);
   private final Map<TunnelState, Integer> inside = ConsoleSnapshot.zeros(TunnelState.class);
   private final Map<TunnelState, Integer> uplinks = ConsoleSnapshot.zeros(TunnelState.class);
 

@@ -160,12 +160,12 @@ class AuditApiTest {
 
   @Test
   void reportsProblemsOnlyForCurrentTime() {
-    assertThat(SampleAuditHistory.json(api.get("/v1/status").body()).get("problems"))
+    assertThat(SampleAuditHistory.json(api.get("/v1/status").body()).get("rejections"))
         .extracting(each -> each.get("message").textValue() + "|" + each.get("fix").textValue())
         .containsExactly("a.yaml:1:1: is wrong|fix it");
     assertThat(
             SampleAuditHistory.json(api.get("/v1/status?at=2026-11-22T10:05:00Z").body())
-                .get("problems"))
+                .get("rejections"))
         .isEmpty();
   }
 

@@ -22,10 +22,13 @@ import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DnsResolveReply;
 import io.selvedge.node.diagnostics.ExplainReply;
-import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.PingReply;
-import io.selvedge.node.diagnostics.RemoteClustersReply;
 import io.selvedge.node.diagnostics.ServiceEndpointsReply;
+import io.selvedge.node.testing.ObservedFabric;
+import io.selvedge.paths.PathHealth;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -74,11 +77,27 @@ public final class SampleAuditHistory {
    * broken, and edge3 is unresponsive.
    */
   public static ApiResponse diagnosticsReply(DiagnosticsRequest request) {
+    if (request instanceof DiagnosticsRequest.Health health
+        && health.time() == DiagnosticsRequest.Health.Time.PAST) {
+      return ApiResponse.ok(HealthModel.evaluate(health.recorded()));
+    }
+    if (request instanceof DiagnosticsRequest.Checks
+        || request instanceof DiagnosticsRequest.Health) {
+      return ApiResponse.ok(
+          new ObservedFabric()
+              .add("edge1", "edge1", Trait.CONNECTOR)
+              .add("edge2", "edge2", Trait.EDGE, "edge1")
+              .add("edge3", "edge3", Trait.EDGE, "edge1")
+              .problem("edge1", PathHealth.HEALTHY, Problem.warning("traffic to edge3 is relayed"))
+              .problem("edge2", PathHealth.DEGRADED, Problem.error("cni: no such directory"))
+              .outdated("edge2")
+              .source("edge3", NodeObservation.Source.NO_RESPONSE)
+              .health());
+    }
     Class<?> type =
         switch (request) {
           case DiagnosticsRequest.Explain _ -> ExplainReply.class;
-          case DiagnosticsRequest.Checks _ -> FabricHealth.class;
-          case DiagnosticsRequest.Clusters _ -> RemoteClustersReply.class;
+
           case DiagnosticsRequest.Service _ -> ServiceEndpointsReply.class;
           case DiagnosticsRequest.Resolve _ -> DnsResolveReply.class;
           default -> PingReply.class;
@@ -89,22 +108,6 @@ public final class SampleAuditHistory {
   private static String responseText(DiagnosticsRequest request) {
     return switch (request) {
       case DiagnosticsRequest.Explain(var from, var to, _) -> explainReply(from, to);
-      case DiagnosticsRequest.Checks _ ->
-          """
-          {"status":200,"body":{"nodes":[
-          {"node":"edge1","current":true,"health":"healthy","healthy":2,"tunnels":2,
-          "reason":"none","cause":"","healthWithPeers":"healthy","dropped":null,"unresponsive":[],%1$s,
-            "problems":[{"code":"relayed","severity":"warning","subject":"","message":"traffic to edge3 is relayed","fix":""}]},
-          {"node":"edge2","current":false,"health":"degraded","healthy":1,"tunnels":2,
-          "dropped":4711,"unresponsive":["edge3"],"reason":"fault","cause":"cni: no such directory","healthWithPeers":"degraded",%1$s,
-            "problems":[{"code":"cni","severity":"error","subject":"","message":"cni: no such directory","fix":""}]},
-          {"node":"edge3","current":false,"health":"unknown","healthy":0,"tunnels":0,
-          "reason":"unresponsive","cause":"did not respond","healthWithPeers":"unknown","dropped":null,"unresponsive":[],"problems":[],%1$s}],
-           "problems":[],"rejections":[],"clusters":[],
-          "communities":{"line-1":["edge1","edge2"]}}}
-          """
-              .formatted(
-                  "\"networkPolicy\":null,\"tcpFallback\":false,\"roundTripMillis\":null,\"lossPercent\":null");
       case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],

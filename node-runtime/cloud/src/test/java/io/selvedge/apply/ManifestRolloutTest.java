@@ -11,7 +11,8 @@ import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.testing.ObservedFabric;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -181,14 +182,13 @@ class ManifestRolloutTest {
     var withUnresponsiveEdge = new ArrayList<>(all("healthy"));
     withUnresponsiveEdge.removeIf(node -> "edge1".equals(node.get("node")));
     withUnresponsiveEdge.add(
-        Json.fields(NodeCheckResult.withoutResponse("edge1", "did not respond")));
+        Json.fields(ObservedFabric.health("edge1", NodeHealth.State.UNKNOWN, 0)));
     checks.add(withUnresponsiveEdge);
 
     assertThatThrownBy(() -> rollout(1).apply(change))
         .isInstanceOfSatisfying(
             CommandException.class, lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
-        .hasMessageContaining(
-            "pending: edge1 (edge1 did not respond); for details, run: selvedge doctor");
+        .hasMessageContaining("pending: edge1 (a cause); for details, run: selvedge doctor");
     assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
         .contains("[beijing.edge1, beijing.edge2]");
 
@@ -235,7 +235,7 @@ class ManifestRolloutTest {
     return Map.of(
         "desired",
         desiredHash,
-        "problems",
+        "rejections",
         Stream.of(problems)
             .map(each -> Json.fields(Problem.error(each).withSubject(each.split(":", -1)[0])))
             .toList());
@@ -251,16 +251,7 @@ class ManifestRolloutTest {
 
   private static Map<String, Object> check(String node, boolean current, String health) {
     return Map.of(
-        "node",
-        node,
-        "current",
-        current,
-        "health",
-        health,
-        "healthWithPeers",
-        health,
-        "reason",
-        "none");
+        "node", node, "current", current, "state", health, "responded", true, "measured", Map.of());
   }
 
   /**
@@ -277,7 +268,8 @@ class ManifestRolloutTest {
 
           @Override
           public FabricHealth checks() {
-            return Json.fromTree(Map.of("nodes", next(checks)), FabricHealth.class);
+            return Json.fromTree(
+                Map.of("state", "healthy", "nodes", next(checks)), FabricHealth.class);
           }
         };
     return new ManifestRollout(

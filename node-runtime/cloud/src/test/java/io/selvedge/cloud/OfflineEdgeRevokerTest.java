@@ -11,8 +11,10 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.node.status.OfflineEdges;
+import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.replication.trust.View;
@@ -207,8 +209,20 @@ class OfflineEdgeRevokerTest {
   private void run(int minutes) {
     for (int i = 0; i < 2 * minutes; i++) {
       nanos += Duration.ofSeconds(30).toNanos();
-      revoker.update(limit, view, new OfflineEdges(since, expected), reached);
+      revoker.update(limit, view, since, health());
     }
+  }
+
+  private FabricHealth health() {
+    var fabric = new ObservedFabric().add("node0", "node0", Trait.CONNECTOR);
+    for (var edge : view.nodeGrants().filter(grant -> grant.isEdge()).toList()) {
+      fabric.add(edge.name(), edge.name(), Trait.EDGE, "node0");
+      if (!reached.contains(edge.name())) {
+        fabric.switchOff(edge.name());
+      }
+    }
+    expected.forEach(edge -> fabric.mark(edge, Trait.EXPECTED_OFFLINE));
+    return fabric.health();
   }
 
   private Set<String> revoked() {

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.AuditEventFactory;
-import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -21,11 +20,12 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.NodeObservation;
+import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import io.selvedge.node.diagnostics.NodeStatistics.Measurements;
 import io.selvedge.node.diagnostics.NodeStatistics.NatBehavior;
-import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.paths.PathHealth;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -97,7 +97,7 @@ class ConsoleApiTest {
 
     var overview = get("overview");
 
-    assertThat(texts(overview, "problems", "kind")).containsExactly("offline");
+    assertThat(texts(overview, "problems", "kind")).containsExactly("site-offline");
     assertThat(overview.at("/partitions/0/nodes").toString()).isEqualTo("[\"edge1\",\"edge2\"]");
     assertThat(overview.at("/partitions/0/confirmed").asBoolean(true)).isFalse();
     var node = get("node?name=edge1");
@@ -133,37 +133,33 @@ class ConsoleApiTest {
 
   @Test
   void listsProblemsWorstFirstWithRemedies() throws Exception {
-    console.findings =
-        Json.write(
-            Map.of(
-                "nodes",
-                List.of(
-                    NodeCheckResults.of(
-                        "edge1",
-                        1,
-                        List.of(),
-                        List.of(Problem.warning("dns: slow upstream", "check resolv.conf"))))));
-    console.health(2, HealthChange.Level.DEGRADED, "filter: rules missing; restart nft", 10);
-    console.lastSeen.put("edge3", AuditEventFactory.minute(18));
-    console.health(0, HealthChange.Level.DOWN, "ipsec: the daemon stopped", 10);
+    var slow = Problem.warning("dns: slow upstream", "check resolv.conf").withDetails("4 s");
+    console.replies.put(
+        "edge1", NodeObservation.recorded(PathHealth.HEALTHY, List.of(slow), Map.of()));
+    console.health(2, HealthChange.Level.DEGRADED, "filter: rules are missing", 10);
+    console.report(2, 1, TunnelStage.LOST, 10);
+    console.report(0, 3, TunnelStage.LOST, 10);
 
-    var overview = await(each -> !each.path("checkedAt").isNull());
+    var overview = get("overview");
 
     assertThat(texts(overview, "problems", "title"))
         .containsExactly(
-            "cloud1 is down", "edge2 is degraded", "Site shop is offline", "edge1 has a warning");
-    assertThat(texts(overview, "problems", "detail"))
-        .contains("filter: rules missing; restart nft", "dns: slow upstream");
+            "edge2: filter: rules are missing",
+            "site shop (edge3) is offline",
+            "edge1: dns: slow upstream");
+    assertThat(texts(overview, "problems", "affectedTunnels")).containsExactly("1", "1", "0");
     assertThat(texts(overview, "problems", "remedy"))
-        .contains("Check resolv.conf")
+        .contains("check resolv.conf")
         .doesNotContain("");
+    assertThat(overview.at("/problems/2/details/0").asText()).isEqualTo("4 s");
+    assertThat(get("tunnel?a=edge1&b=edge2").at("/tunnel/cause").asText())
+        .isEqualTo("edge2: filter: rules are missing");
   }
 
   @Test
   void replaysSurvivingSiteAsOneOfflineSiteWithoutNodesThatAreDown() throws Exception {
     for (int edge = 1; edge <= 2; edge++) {
-      console.health(
-          edge, HealthChange.Level.DOWN, LocalNodeHealth.ISOLATED_MESSAGE + ": no reply", 10);
+      console.health(edge, HealthChange.Level.DOWN, "isolated: no connector is reachable", 10);
       console.health(edge, HealthChange.Level.HEALTHY, "recovered", 15);
       for (var end : List.of(0, edge)) {
         console.report(end, edge - end, TunnelStage.LOST, 10);
@@ -173,8 +169,9 @@ class ConsoleApiTest {
 
     var overview = get("overview?at=" + minute(12));
 
-    assertThat(texts(overview, "problems", "title")).containsExactly("Site plant is offline");
-    assertThat(overview.at("/problems/0/detail").asText()).contains("still reach their neighbors");
+    assertThat(texts(overview, "problems", "title"))
+        .containsExactly("site plant (edge1, edge2) is offline");
+    assertThat(overview.at("/partitions/0/confirmed").asBoolean()).isTrue();
     assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(2);
     assertThat(get("tunnel?a=edge1&b=edge2&at=" + minute(12)).at("/tunnel/state").asText())
         .isEqualTo("direct");
@@ -182,37 +179,17 @@ class ConsoleApiTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"expected-offline", "spare"})
-  void listsNoProblemForNodeThatIsExpectedToBeOffline(String label) throws Exception {
+  void listsNoErrorForNodeThatIsExpectedToBeOffline(String label) throws Exception {
     var expected = Map.of("selvedge.io/" + label, "true");
     console.declare(Map.of("edge1", expected, "edge3", expected), PolicyIntent.EMPTY);
     console.report(0, 3, TunnelStage.LOST, 10);
 
     var overview = get("overview");
 
-    assertThat(overview.path("problems")).isEmpty();
+    assertThat(texts(overview, "problems", "kind")).containsExactly("expected-offline");
     assertThat(texts(overview, "sites", "expectedOffline")).containsExactly("0", "0", "1");
     assertThat(texts(get("nodes?q=" + label + "%3Dtrue"), "nodes", "state"))
         .containsExactly("healthy", "offline");
-  }
-
-  @Test
-  void showsTheFixThatTheAuditLogOmits() throws Exception {
-    console.health(3, HealthChange.Level.DOWN, "dropped by chain forward of table inet sho…", 10);
-    var problem =
-        Problem.error("dropped by chain forward of table inet shopfw", "run 'nft insert rule'");
-    var measured = new Measurements("1", null, null, null, null, List.of(), List.of(problem));
-    console.statistics.put(
-        "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(9), measured));
-    assertThat(get("overview").at("/problems/0/detail").asText())
-        .as("the statistics are older than the fault")
-        .endsWith("sho…");
-
-    console.statistics.put(
-        "edge3", new NodeStatistics(null, null, AuditEventFactory.minute(19), measured));
-
-    var overview =
-        await(each -> each.at("/problems/0/remedy").asText().equals("Run 'nft insert rule'"));
-    assertThat(texts(overview, "problems", "detail")).containsExactly(problem.message());
   }
 
   @Test
@@ -349,9 +326,18 @@ class ConsoleApiTest {
   void showsLastStateAndLiveFactsWhileTheDatabaseIsDown() throws Exception {
     get("overview");
     console.journal.close();
-    console.lastSeen.put("edge3", AuditEventFactory.minute(18));
+    var lost =
+        Map.of(
+            "edge1",
+            TunnelState.HEALTHY,
+            "edge2",
+            TunnelState.HEALTHY,
+            "edge3",
+            TunnelState.MISSING);
+    console.replies.put("cloud1", NodeObservation.recorded(PathHealth.HEALTHY, List.of(), lost));
 
-    var overview = await(each -> each.at("/problems/0/kind").asText().equals("audit"));
+    var overview =
+        await(each -> texts(each, "problems", "kind").equals(List.of("audit", "site-offline")));
 
     assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(3);
     assertThat(overview.at("/nodes/offline").asInt()).isEqualTo(1);
@@ -413,7 +399,7 @@ class ConsoleApiTest {
             IpAddress.parse(address),
             nat,
             console.now.get(),
-            new Measurements(version, value, value, value, value, List.of(), List.of())));
+            new Measurements(version, value, value, value, value, List.of())));
   }
 
   private List<String> names(String view) throws IOException {

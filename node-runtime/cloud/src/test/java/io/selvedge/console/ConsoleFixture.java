@@ -18,7 +18,6 @@ import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.api.SampleAuditHistory;
-import io.selvedge.json.Json;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
@@ -32,9 +31,10 @@ import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeStatistics;
-import io.selvedge.node.diagnostics.RemoteClustersReply;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -74,7 +75,10 @@ final class ConsoleFixture implements AutoCloseable {
   final Map<String, NodeStatistics> statistics = new ConcurrentHashMap<>();
 
   final SortedMap<String, Intent.CommunityIntent> communities = new TreeMap<>();
-  volatile String findings = "{}";
+
+  /** The observations that the node has in addition to the audit log. */
+  final Map<String, NodeObservation> replies = new ConcurrentHashMap<>();
+
   volatile @Nullable Intent intent;
   int port;
 
@@ -119,6 +123,7 @@ final class ConsoleFixture implements AutoCloseable {
             null,
             List.of(),
             null,
+            null,
             null);
     server =
         new ConsoleServer(
@@ -136,8 +141,15 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   private ApiResponse diagnose(DiagnosticsRequest request) {
-    if (request instanceof DiagnosticsRequest.Clusters) {
-      return ApiResponse.ok(new RemoteClustersReply(List.of()));
+    if (request instanceof DiagnosticsRequest.Health health) {
+      var inputs = health.recorded().withLabels(intent);
+      var observations = new HashMap<>(inputs.observations());
+      if (health.time() != DiagnosticsRequest.Health.Time.PAST) {
+        observations.putAll(replies);
+      }
+      return ApiResponse.ok(
+          HealthModel.evaluate(
+              HealthInputs.recorded(inputs.nodes(), observations, inputs.outages())));
     }
     if (request instanceof DiagnosticsRequest.Statistics) {
       return ApiResponse.ok(new NodeStatistics.ByNode(Map.copyOf(statistics)));
@@ -146,9 +158,7 @@ final class ConsoleFixture implements AutoCloseable {
       return ApiResponse.ok(true);
     }
     nodeQueries.add(request);
-    return request instanceof DiagnosticsRequest.Checks
-        ? ApiResponse.ok(Json.read(findings, FabricHealth.class))
-        : SampleAuditHistory.diagnosticsReply(request);
+    return SampleAuditHistory.diagnosticsReply(request);
   }
 
   void report(int reporter, int peer, TunnelStage stage, double minute) throws SQLException {

@@ -37,7 +37,7 @@ class FrozenFieldsTest {
           "PeerRequest",
           "DnsResolveReply",
           "PingService$EchoReply",
-          "NodeCheckResult",
+          "NodeObservation",
           "NodeStatistics$Measurements",
           "PathExplanation",
           "PolicyCheckResult",

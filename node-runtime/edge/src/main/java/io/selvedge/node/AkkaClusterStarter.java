@@ -21,10 +21,8 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.cluster.AkkaClusterJoinDelay;
-import io.selvedge.node.cluster.QueryReplyTracker;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.DiagnosticsService;
-import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificateManager;
 import io.selvedge.node.report.ReportSink;
@@ -86,7 +84,7 @@ final class AkkaClusterStarter implements AutoCloseable {
   private final StatusRegistry statusRegistry;
   private final BooleanSupplier overloaded;
   private final AkkaClusterJoinDelay joinGate;
-  private final QueryReplyTracker replies = new QueryReplyTracker();
+
   private final DiagnosticsService diagnostics;
   private final NodeCertificateManager certificate;
   private volatile @Nullable AkkaClusterManager clusterManager;
@@ -125,7 +123,7 @@ final class AkkaClusterStarter implements AutoCloseable {
             pods,
             this::absenceReason,
             this::problems,
-            this::reportedHealth);
+            this::kubelets);
     this.certificate =
         new NodeCertificateManager(
             settings.enrollment(),
@@ -376,19 +374,8 @@ final class AkkaClusterStarter implements AutoCloseable {
   private Map<String, Instant> lastSeen() {
     var now = Instant.now();
     var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
-    var state = statusRegistry.viewAndPlan();
-    if (state != null) {
-      var plan = state.plan();
-      var unprobed =
-          identity.grant().isConnector() ? plan.assignment().unassigned() : state.view().grants();
-      for (var node : unprobed.keySet()) {
-        var grant = state.view().nodeGrant(node);
-        var replied = grant == null ? null : replies.lastSeen(grant.fabricAddress(), now);
-        if (grant != null && replied != null) {
-          lastSeen.putIfAbsent(grant.name(), replied);
-        }
-      }
-    }
+    // This node does not probe the edges that use other connectors.
+    statusRegistry.fabricHealth().responding().forEach(node -> lastSeen.put(node, now));
     lastSeen.put(identity.grant().name(), now);
     return lastSeen;
   }
@@ -400,7 +387,7 @@ final class AkkaClusterStarter implements AutoCloseable {
       authority = opened;
       statusRegistry.setIntentSource(opened::intentSource);
       statusRegistry.setIntent(opened::intent);
-      statusRegistry.setOfflineEdges(opened::offlineEdges);
+
       component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
       start(component);
     }
@@ -440,15 +427,7 @@ final class AkkaClusterStarter implements AutoCloseable {
             new IllegalStateException(
                 "the local node has not started its Akka cluster member yet; try"
                     + " again shortly"))
-        : running
-            .query(node, query, timeout)
-            .whenComplete((_, failure) -> recordReply(node, failure == null));
-  }
-
-  private void recordReply(IpAddress node, boolean replied) {
-    if (identity.grant().hasAuthority()) {
-      replies.record(node, replied, Instant.now());
-    }
+        : running.query(node, query, timeout);
   }
 
   private Optional<String> absenceReason(String name) {
@@ -456,17 +435,9 @@ final class AkkaClusterStarter implements AutoCloseable {
     return open == null ? Optional.empty() : open.absenceReason(name);
   }
 
-  /** Returns the results for nodes that are not queried, which count as their replies. */
-  private Map<String, NodeCheckResult> reportedHealth() {
+  private Map<String, Boolean> kubelets() {
     var open = authority;
-    var reported = open == null ? Map.<String, NodeCheckResult>of() : open.reportedHealth();
-    for (var grant : currentView().grants().values()) {
-      var result = reported.get(grant.payload().name());
-      if (result != null) {
-        recordReply(grant.payload().fabricAddress(), result.responded());
-      }
-    }
-    return reported;
+    return open == null ? Map.of() : open.kubelets();
   }
 
   private List<Problem> problems() {

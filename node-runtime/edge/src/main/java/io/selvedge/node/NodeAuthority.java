@@ -8,12 +8,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
@@ -57,14 +55,8 @@ public interface NodeAuthority extends AutoCloseable {
    */
   List<Problem> problems();
 
-  /**
-   * Returns the health of each node according to the audit log, by name. Blocks on the database,
-   * and returns an empty map if it is unavailable.
-   */
-  Map<String, NodeCheckResult> reportedHealth();
-
-  /** Returns the recorded outages. Does not block. */
-  OfflineEdges offlineEdges();
+  /** Returns whether Kubernetes reaches each node, by name, or nothing without Kubernetes. */
+  Map<String, Boolean> kubelets();
 
   /** Returns the state of the manifest source, or empty if this node reads no manifests. */
   Optional<StaleIntentReasons> intentSource();

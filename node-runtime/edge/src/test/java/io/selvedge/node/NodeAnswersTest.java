@@ -32,10 +32,10 @@ class NodeAnswersTest {
 
   @Test
   void servesMetricsByHttpAndByPlainCommand() throws IOException {
-    assertThat(answer("metrics")).startsWith("# HELP selvedge_health ");
+    assertThat(answer("metrics")).startsWith("# HELP selvedge_ready ");
     assertThat(answer("GET /metrics HTTP/1.1"))
         .startsWith("HTTP/1.1 200 OK\r\n")
-        .contains("\r\n\r\n# HELP selvedge_health ");
+        .contains("\r\n\r\n# HELP selvedge_ready ");
   }
 
   /** The CLI queries the authority with a GET line that has no HTTP version. */

@@ -17,8 +17,7 @@ import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.paths.PathHealth;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,7 +93,7 @@ public final class Operator implements ControlLoop.Task {
      *
      * @param first the nodes for which the health in the audit log does not suffice
      */
-    Map<String, NodeCheckResult> pollNodes(List<String> first);
+    Map<String, NodeHealth> pollNodes(List<String> first);
 
     /** Reports why the objects cannot be reconciled. Null clears the error. */
     void reportError(@Nullable String error);
@@ -180,7 +179,7 @@ public final class Operator implements ControlLoop.Task {
     host.recoverFromReinstall(
         facts.uid(), live.nodesWithPod(pod -> pod.phase() == AgentPod.Phase.RUNNING), withoutKeys);
     var config = host.joinConfig(bareEdges);
-    var pollCache = new ArrayList<Map<String, NodeCheckResult>>(1);
+    var pollCache = new ArrayList<Map<String, NodeHealth>>(1);
     return OperatorPlan.of(
         facts,
         config,
@@ -199,15 +198,15 @@ public final class Operator implements ControlLoop.Task {
    * degraded, because the nodes that could blame it cannot respond.
    */
   static AgentRollingUpdate.NodeHealth health(
-      String node, boolean connector, Map<String, NodeCheckResult> all) {
+      String node, boolean connector, Map<String, NodeHealth> all) {
     var report = all.get(node);
     if (report == null || !report.responded()) {
       return AgentRollingUpdate.NodeHealth.UNRESPONSIVE;
     }
-    if (report.isCulprit() || (connector && report.healthy() == 0 && all.size() > 1)) {
+    if (report.isBroken() || (connector && report.healthyTunnels() == 0 && all.size() > 1)) {
       return AgentRollingUpdate.NodeHealth.DEGRADED;
     }
-    return report.current() && report.health() == PathHealth.HEALTHY
+    return report.current() && report.state() == NodeHealth.State.HEALTHY
         ? AgentRollingUpdate.NodeHealth.HEALTHY
         : AgentRollingUpdate.NodeHealth.SYNCING;
   }

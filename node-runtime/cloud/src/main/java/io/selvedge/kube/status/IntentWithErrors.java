@@ -115,17 +115,6 @@ record IntentWithErrors(
     return inactive;
   }
 
-  /** Returns the Nodes whose kubelet has stopped reporting to Kubernetes. */
-  Set<String> unreachableKubelets() {
-    return declarations.stream()
-        .flatMap(kind -> kind.values().stream())
-        .flatMap(each ->
-            each instanceof DeclaredObject.OfNode node && node.readinessUnknown()
-                ? Stream.of(node.node().name())
-                : Stream.empty())
-        .collect(Collectors.toSet());
-  }
-
   /** Returns the keys of the objects whose change needs confirmation by a user. */
   Set<String> unconfirmedKeys() {
     return new IntentSourceReadResult.Snapshot(List.of(), List.copyOf(rejections))

@@ -12,13 +12,16 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Role;
 import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.status.LocalNodeHealth;
-import java.util.ArrayList;
+import io.selvedge.node.diagnostics.FabricProblem;
+import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,11 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the status conditions of Kubernetes objects from the intent and the nodes' health
- * reports, without side effects.
- *
- * <p>A node without a conclusive report has an unknown status. So do its tunnels, unless a peer
- * reports them as down. Messages name the nodes that cause a failure, and not their peers.
+ * Computes the status conditions of Kubernetes objects from the intent and the fabric's health,
+ * without side effects.
  *
  * @param locations the locations of all existing objects, such as {@code nodes/edge1}
  * @param poll the fabric's health; null if the nodes could not be polled
@@ -43,8 +43,7 @@ record StatusCalculator(
     IntentWithErrors desired,
     Set<String> locations,
     @Nullable FabricHealth poll,
-    Map<String, NodeCheckResult> reports,
-    Set<String> unreachableKubelets) {
+    Map<String, NodeHealth> reports) {
   /** The reason for an offline edge that Kubernetes still considers reachable. */
   static final String DISCONNECTED = "NodesDisconnected";
 
@@ -62,12 +61,7 @@ record StatusCalculator(
           Status.UNKNOWN, "NotPolled", "the nodes cannot be polled for their health at the moment");
 
   StatusCalculator(IntentWithErrors desired, Set<String> locations, @Nullable FabricHealth poll) {
-    this(
-        desired,
-        locations,
-        poll,
-        poll == null ? Map.of() : poll.nodesByName(),
-        desired.unreachableKubelets());
+    this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName());
   }
 
   /** Two endpoints that should be able to reach each other, ordered by name. */
@@ -142,114 +136,70 @@ record StatusCalculator(
     return new AcceptedConditions(desired).of(object, locations);
   }
 
-  /**
-   * Returns the fabric's health. An edge that neither Kubernetes nor Selvedge reaches is not a
-   * fault.
-   */
-  private StatusCondition fabric(FabricHealth poll) {
-    var intent = desired.intent();
-    if (intent == null) {
-      return NOT_POLLED;
-    }
-    var offline = new TreeSet<String>();
-    var missing = new TreeSet<String>();
-    intent
-        .nodes()
-        .forEach((name, node) -> {
-          var report = reports.get(name);
-          boolean isEdge = node.roles().contains(Role.EDGE);
-          if (isEdge && isSwitchedOff(name) && (report == null || !report.responded())) {
-            offline.add(name);
-          } else if (report == null && (isEdge || node.roles().contains(Role.CONNECTOR))) {
-            missing.add(name);
-          }
-        });
-    if (!missing.isEmpty()) {
-      return notJoined(missing, null);
-    }
-    var culprits = culprits(poll, node -> !offline.contains(node.node()));
-    boolean degraded =
-        poll.nodes().stream().anyMatch(node -> !offline.containsAll(node.unresponsive()));
-    if (degraded || !culprits.isEmpty()) {
-      return new StatusCondition(
-          Status.FALSE,
-          degraded
-              ? "TunnelsDegraded"
-              : poll.nodes().stream().anyMatch(NodeCheckResult::isCulprit)
-                  ? "NodeFault"
-                  : DISCONNECTED,
-          describe(culprits, "not all tunnels are healthy"));
-    }
-    var inconclusive =
-        poll.nodes().stream()
-            .filter(node -> !node.isConclusive() && !offline.contains(node.node()))
-            .map(NodeCheckResult::node)
+  private static StatusCondition fabric(FabricHealth poll) {
+    var offline = poll.nodes().stream().filter(NodeHealth::isOffline).map(NodeHealth::node);
+    return health(poll.problems(), offline.toList(), null);
+  }
+
+  /** Formats the errors among some problems, or the offline nodes if there is no error. */
+  private static StatusCondition health(
+      List<FabricProblem> problems, List<String> offline, @Nullable TunnelCount tunnels) {
+    var errors =
+        problems.stream()
+            .filter(FabricProblem::isError)
+            .sorted(Comparator.comparing(FabricProblem::isInconclusive))
             .toList();
-    if (!inconclusive.isEmpty()) {
-      return inconclusive(inconclusive, null);
+    if (errors.isEmpty()) {
+      return offline.isEmpty()
+          ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels)
+          : new StatusCondition(
+              Status.TRUE,
+              "NodesOffline",
+              "all reachable nodes are healthy; offline: " + abbreviate(offline),
+              tunnels);
     }
-    return offline.isEmpty()
-        ? allHealthy(null)
-        : new StatusCondition(
-            Status.TRUE,
-            "NodesOffline",
-            "all reachable nodes are healthy; offline: " + abbreviate(offline));
-  }
-
-  /**
-   * Returns a message for each selected node that is broken, and one for those that are offline.
-   */
-  private static List<String> culprits(FabricHealth poll, Predicate<NodeCheckResult> selected) {
-    var nodes = poll.nodes().stream().filter(selected).toList();
-    var messages =
-        new ArrayList<>(
-            nodes.stream()
-                .filter(NodeCheckResult::isCulprit)
-                .map(node -> node.node() + ": " + node.cause())
-                .toList());
-    var offline =
-        nodes.stream().map(NodeCheckResult::node).filter(poll.offlineNodes()::contains).toList();
-    if (!offline.isEmpty()) {
-      boolean anyTunnel = poll.nodes().stream().anyMatch(node -> node.healthy() > 0);
-      messages.add(
-          abbreviate(offline)
-              + ": offline"
-              + (anyTunnel
-                  ? ""
-                  : " (no tunnel works, so also check the public address and ports of the"
-                      + " connectors)"));
-    }
-    return messages;
-  }
-
-  /** Joins the messages about the culprits, or uses the fallback if there are none. */
-  private static String describe(List<String> culprits, String fallback) {
-    var listed = culprits.stream().limit(MAX_LISTED_CAUSES).collect(Collectors.joining("\n"));
-    int more = culprits.size() - MAX_LISTED_CAUSES;
-    return AcceptedConditions.truncate(
-        (culprits.isEmpty() ? fallback : listed)
+    var first = errors.getFirst();
+    var messages = errors.stream().limit(MAX_LISTED_CAUSES).map(FabricProblem::message);
+    int more = errors.size() - MAX_LISTED_CAUSES;
+    var message =
+        messages.collect(Collectors.joining("\n"))
             + (more > 0 ? "\nand %d more".formatted(more) : "")
-            + "; run 'selvedge doctor' for details");
+            + "; run 'selvedge doctor' for details";
+    return new StatusCondition(
+        first.isInconclusive() ? Status.UNKNOWN : Status.FALSE,
+        reason(first),
+        AcceptedConditions.truncate(message),
+        tunnels);
+  }
+
+  private static String reason(FabricProblem problem) {
+    if (problem.isInconclusive()) {
+      return "NodeUnresponsive";
+    }
+    return switch (problem.code()) {
+      case FabricProblem.NOT_JOINED -> "NotJoined";
+      case FabricProblem.SITE_OFFLINE, FabricProblem.NODE_OFFLINE, FabricProblem.DISCONNECTED ->
+          DISCONNECTED;
+      default -> problem.tunnels().isEmpty() ? "NodeFault" : "TunnelsDegraded";
+    };
   }
 
   private StatusCondition node(String name) {
-    var report = reports.get(name);
-    if (report == null) {
+    var node = reports.get(name);
+    if (node == null || node.traits().contains(HealthInputs.Trait.NOT_JOINED)) {
       return notJoined(List.of(name), null);
     }
-    if (report.isOffline()) {
-      return new StatusCondition(Status.UNKNOWN, "Offline", "the node is offline");
-    }
-    if (report.isCulprit()) {
-      var reason =
-          report.reason() == LocalNodeHealth.Reason.FAULT
-              ? "NodeFault"
-              : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
-      return new StatusCondition(Status.FALSE, reason, report.cause());
-    }
-    return report.isConclusive()
-        ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy")
-        : inconclusive(List.of(name), null);
+    return switch (node.state()) {
+      case OFFLINE -> new StatusCondition(Status.UNKNOWN, "Offline", "the node is offline");
+      case UNKNOWN -> new StatusCondition(Status.UNKNOWN, "NodeUnresponsive", node.cause());
+      case DOWN -> new StatusCondition(Status.FALSE, "TunnelsDown", node.cause());
+      case DEGRADED ->
+          new StatusCondition(
+              Status.FALSE,
+              node.failedPeers().isEmpty() ? "NodeFault" : "TunnelsDegraded",
+              node.cause());
+      case HEALTHY -> new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy");
+    };
   }
 
   private StatusCondition community(String name) {
@@ -349,7 +299,7 @@ record StatusCalculator(
           var endpoint = connectors.contains(node) ? CONNECTORS : node;
           for (var peer :
               report != null && endpoints.contains(endpoint)
-                  ? report.unresponsive()
+                  ? report.failedPeers()
                   : List.<String>of()) {
             var other = connectors.contains(peer) ? CONNECTORS : peer;
             if (endpoints.contains(other) && !other.equals(endpoint)) {
@@ -361,7 +311,8 @@ record StatusCalculator(
     var reporting = new TreeSet<String>();
     for (var endpoint : endpoints) {
       var report = reports.get(endpoint);
-      if (endpoint.equals(CONNECTORS) || (report != null && report.isConclusive())) {
+      if (endpoint.equals(CONNECTORS)
+          || (report != null && report.responded() && report.current())) {
         reporting.add(endpoint);
       }
     }
@@ -378,58 +329,36 @@ record StatusCalculator(
     if (!missingMembers.isEmpty()) {
       return notJoined(missingMembers, tunnels);
     }
-    if (!unreachable.isEmpty()) {
-      var affected = new TreeSet<String>();
-      unreachable.forEach(pair -> affected.addAll(List.of(pair.low(), pair.high())));
-      // Connectors also relay traffic between members. A node whose only problem is the fault
-      // of a component is not the cause, unless its own tunnels fail.
-      Predicate<NodeCheckResult> involved =
-          node ->
-              (affected.contains(node.node()) || connectors.contains(node.node()))
-                  && !(node.reason() == LocalNodeHealth.Reason.FAULT
-                      && node.unresponsive().isEmpty());
-      return new StatusCondition(
-          Status.FALSE,
-          "TunnelsDegraded",
-          describe(culprits(poll, involved), "no connectivity between " + abbreviate(unreachable)),
-          tunnels);
-    }
+    // The fault of a member matters only if it breaks a tunnel that the Community needs.
+    var broken = new HashSet<String>();
+    unreachable.forEach(pair -> broken.addAll(List.of(pair.low(), pair.high())));
+    var unresponsive = new TreeSet<>(endpoints);
+    unresponsive.removeAll(reporting);
+    Predicate<String> isBroken = node -> broken.contains(node) || connectors.contains(node);
+    var problems =
+        poll.problems().stream()
+            .filter(problem ->
+                unresponsive.stream().anyMatch(problem::concerns)
+                    || (!broken.isEmpty()
+                        && problem.tunnels().stream()
+                            .anyMatch(each -> Stream.of(each.split(":")).allMatch(isBroken))))
+            .toList();
+    var result = health(problems, List.copyOf(unresponsive), tunnels);
     var known = new TreeSet<>(poll.communities().getOrDefault(desired.name(), List.of()));
-    if (!known.equals(members)) {
+    members.removeIf(name ->
+        Objects.requireNonNull(reports.get(name)).traits().contains(HealthInputs.Trait.NOT_JOINED));
+    if (result.status() == Status.TRUE && !known.equals(members)) {
       return new StatusCondition(
           Status.UNKNOWN,
           "NotPropagated",
           "the Community has not been propagated to the nodes yet",
           new TunnelCount(tunnels.planned(), 0));
     }
-    var inconclusive = new TreeSet<>(endpoints);
-    inconclusive.removeAll(reporting);
-    if (!inconclusive.isEmpty()
-        && inconclusive.stream()
-            .map(reports::get)
-            .allMatch(report -> report != null && report.isOffline())) {
-      boolean confirmed = inconclusive.stream().allMatch(this::isSwitchedOff);
-      return new StatusCondition(
-          confirmed ? Status.TRUE : Status.FALSE,
-          confirmed ? "NodesOffline" : DISCONNECTED,
-          "all reachable nodes are healthy; offline: " + abbreviate(inconclusive),
-          tunnels);
-    }
-    return inconclusive.isEmpty() ? allHealthy(tunnels) : inconclusive(inconclusive, tunnels);
-  }
-
-  /** Returns whether more than the lost tunnels indicates that an edge is offline. */
-  private boolean isSwitchedOff(String edge) {
-    var report = reports.get(edge);
-    return unreachableKubelets.contains(edge) || (report != null && report.isIdleSpare());
+    return result;
   }
 
   private static int pairs(int endpoints) {
     return endpoints * (endpoints - 1) / 2;
-  }
-
-  private static StatusCondition allHealthy(@Nullable TunnelCount tunnels) {
-    return new StatusCondition(Status.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
   }
 
   private static StatusCondition notJoined(
@@ -438,17 +367,6 @@ record StatusCalculator(
         Status.FALSE,
         "NotJoined",
         "no host has joined as %s; run 'selvedge doctor' to see the next step"
-            .formatted(abbreviate(nodes)),
-        tunnels);
-  }
-
-  private static StatusCondition inconclusive(
-      Collection<String> nodes, @Nullable TunnelCount tunnels) {
-    return new StatusCondition(
-        Status.UNKNOWN,
-        "NodeUnresponsive",
-        ("no current health report from %s: the node is offline, overloaded"
-                + " or disconnected, or has not received the latest change yet")
             .formatted(abbreviate(nodes)),
         tunnels);
   }
@@ -473,7 +391,7 @@ record StatusCalculator(
             Stream.ofNullable(reports.get(endpoint))
                 .anyMatch(report ->
                     !Collections.disjoint(
-                        report.unresponsive(), intent.fabric().connectors().keySet()));
+                        report.failedPeers(), intent.fabric().connectors().keySet()));
     var members =
         endpoints.stream()
             .flatMap(endpoint -> Stream.ofNullable(intent.nodes().get(endpoint)))

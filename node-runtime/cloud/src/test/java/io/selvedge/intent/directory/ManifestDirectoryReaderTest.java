@@ -53,7 +53,7 @@ public class ManifestDirectoryReaderTest {
     assertThat(intent.fabric().cluster()).isEqualTo("beijing");
     assertThat(intent.nodes().keySet())
         .containsExactly("cloud1", "edge1", "edge2", "edge3", "edge4");
-    assertThat(intent.nodes().get("edge4")).returns("", NodeIntent::site);
+    assertThat(intent.nodes().get("edge4")).returns("edge4", NodeIntent::site);
     assertThat(intent.communities().get("line-2"))
         .returns(new TreeSet<>(Set.of("beijing.edge3", "beijing.edge4")), CommunityIntent::members);
   }

@@ -5,12 +5,9 @@ package io.selvedge.kube.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.model.AgentRollingUpdate;
-import io.selvedge.model.EnumNames;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.testing.NodeCheckResults;
-import io.selvedge.paths.PathHealth;
+import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.testing.ObservedFabric;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,46 +19,25 @@ class OperatorTest {
 
   @ParameterizedTest
   @CsvSource({
-    "false, 3, '', HEALTHY",
-    "false, 2, off, HEALTHY",
-    "false, 0, '', HEALTHY",
-    "true, 1, off gone, HEALTHY",
-    "true, 0, off gone, DEGRADED"
+    "false, HEALTHY, 1, HEALTHY",
+    "false, HEALTHY, 0, HEALTHY",
+    "true, HEALTHY, 1, HEALTHY",
+    "true, HEALTHY, 0, DEGRADED",
+    "false, DEGRADED, 1, DEGRADED",
+    "false, UNKNOWN, 0, UNRESPONSIVE",
+    "false, OFFLINE, 0, UNRESPONSIVE"
   })
-  void ignoresOfflinePeersUnlessAConnectorReachesNone(
+  void usesTheHealthOfTheNodeUnlessAConnectorReachesNoPeer(
       boolean connector,
+      NodeHealth.State state,
       int healthyTunnels,
-      String unresponsivePeers,
       AgentRollingUpdate.NodeHealth expected) {
-    var off = NodeCheckResult.withoutResponse("off", "is off");
     var all =
         Map.of(
             "it",
-            NodeCheckResults.of(
-                "it",
-                healthyTunnels,
-                unresponsivePeers.isEmpty() ? new String[0] : unresponsivePeers.split(" ")),
-            "on",
-            NodeCheckResults.of("on", 1),
+            ObservedFabric.health("it", state, healthyTunnels),
             "off",
-            off,
-            "gone",
-            off);
+            ObservedFabric.health("off", NodeHealth.State.OFFLINE, 0));
     assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
-    assertThat(Operator.health("off", connector, all))
-        .isEqualTo(AgentRollingUpdate.NodeHealth.UNRESPONSIVE);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"HEALTHY, , HEALTHY", "DEGRADED, a fault, DEGRADED", "UNKNOWN, , UNRESPONSIVE"})
-  void usesTheReportedHealthInALargeFleet(
-      PathHealth reported, @Nullable String cause, AgentRollingUpdate.NodeHealth expected) {
-    var all =
-        Map.of(
-            "it",
-            NodeCheckResult.reported("it", EnumNames.lower(reported), cause),
-            "on",
-            NodeCheckResults.of("on", 1));
-    assertThat(Operator.health("it", false, all)).isEqualTo(expected);
   }
 }

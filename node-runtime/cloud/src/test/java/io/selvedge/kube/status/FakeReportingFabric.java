@@ -11,14 +11,14 @@ import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.NodeObservation;
+import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
+import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -34,7 +34,12 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  * healthy tunnels unless a test changes its report.
  */
 final class FakeReportingFabric {
-  private final SortedMap<String, NodeCheckResult> nodes = new TreeMap<>();
+  private final ObservedFabric nodes =
+      new ObservedFabric()
+          .add("node0", "node0", Trait.CONNECTOR)
+          .add("node1", "node1", Trait.EDGE, "node0")
+          .add("node2", "node2", Trait.EDGE, "node0", "node1")
+          .add("node3", "node3", Trait.EDGE, "node0", "node1", "node2");
   private final Map<String, IntentSourceReadResult.Snapshot> objects = new TreeMap<>();
   private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
 
@@ -43,7 +48,6 @@ final class FakeReportingFabric {
     for (int i = 0; i < 4; i++) {
       var all = SampleManifests.fabricOf(i);
       add("nodes/node" + i, all.substring(all.lastIndexOf("---")));
-      report("node" + i, 3);
     }
     declareMembers("beijing.connector", "beijing.node1", "beijing.node2", "beijing.node3");
   }
@@ -71,41 +75,27 @@ final class FakeReportingFabric {
     propagatedMembers = Set.of(members);
   }
 
-  /** Sets a node's report: its number of peers, and the peers that do not respond to it. */
-  void report(String node, int peers, String... unresponsivePeers) {
-    nodes.put(node, NodeCheckResults.of(node, peers - unresponsivePeers.length, unresponsivePeers));
+  /** Returns the observations of the nodes, which a test may change. */
+  ObservedFabric nodes() {
+    return nodes;
   }
 
-  /** Attributes a problem to a node, in addition to the node's last report. */
-  void blame(String node, String reason, String cause) {
-    nodes.computeIfPresent(
-        node,
-        (_, last) ->
-            last.withHealth(
-                PathHealth.DEGRADED,
-                LocalNodeHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
-                cause));
+  /** Sets a node's report: all of its tunnels work, except those to the given peers. */
+  void report(String node, String... failedPeers) {
+    nodes.source(node, NodeObservation.Source.QUERY);
+    for (var peer : nodes.peers(node)) {
+      nodes.end(
+          node, peer, List.of(failedPeers).contains(peer) ? TunnelState.DOWN : TunnelState.HEALTHY);
+    }
+  }
+
+  /** Adds a fault that a node has found on itself. */
+  void blame(String node, String code, String cause) {
+    nodes.problem(node, PathHealth.DEGRADED, Problem.error(cause).withCode(code));
   }
 
   void makeUnresponsive(String node) {
-    nodes.put(node, NodeCheckResult.withoutResponse(node, "is off"));
-  }
-
-  void switchOffSpare(String node) {
-    nodes.put(node, NodeCheckResult.idleSpare(node));
-  }
-
-  /** Marks an edge's Node as Kubernetes does when the kubelet stops reporting. */
-  void loseKubelet(int edge) {
-    var all = SampleManifests.fabricOf(edge);
-    add(
-        "nodes/node" + edge,
-        all.substring(all.lastIndexOf("---"))
-            + "status: { conditions: [{ type: Ready, status: Unknown }] }\n");
-  }
-
-  void removeReport(String node) {
-    nodes.remove(node);
+    nodes.source(node, NodeObservation.Source.NO_RESPONSE);
   }
 
   /**
@@ -131,15 +121,9 @@ final class FakeReportingFabric {
   }
 
   StatusCalculator calculator() {
+    var members = Map.of("line-1", List.copyOf(propagatedMembers));
     return new StatusCalculator(
-        desired(),
-        objects.keySet(),
-        new FabricHealth(
-            List.copyOf(nodes.values()),
-            List.of(),
-            List.of(),
-            List.of(),
-            Map.of("line-1", List.copyOf(propagatedMembers))));
+        desired(), objects.keySet(), nodes.health().with(List.of(), members));
   }
 
   /**

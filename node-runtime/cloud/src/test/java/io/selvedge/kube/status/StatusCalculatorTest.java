@@ -8,6 +8,7 @@ import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthInputs;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,8 +28,7 @@ class StatusCalculatorTest {
   void spareThatIsSwitchedOffIsNoFault() {
     fabric.declareMembers("beijing.node1", "beijing.node2", "beijing.node3");
     fabric.setPropagatedMembers("node1", "node2", "node3");
-    List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, 2));
-    fabric.switchOffSpare("node3");
+    fabric.nodes().mark("node3", HealthInputs.Trait.SPARE).switchOff("node3");
 
     for (var object : List.of(FABRIC, LINE)) {
       assertThat(fabric.healthCondition(object).reason()).isEqualTo("NodesOffline");
@@ -46,10 +46,10 @@ class StatusCalculatorTest {
 
   @Test
   void tunnelIsUnhealthyWhenOneEndReportsItDown() {
-    fabric.report("node1", 3, "node2");
+    fabric.report("node1", "node2");
     assertThat(fabric.healthCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 5));
-    assertThat(fabric.healthCondition(LINE).message()).contains("between node1 and node2;");
-    fabric.blame("node1", "tunnels", "pod traffic fails");
+    assertThat(fabric.healthCondition(LINE).message()).contains("between node1 and node2 is down");
+    fabric.blame("node1", "route", "pod traffic fails");
     assertThat(fabric.healthCondition("nodes/node1").status()).isEqualTo(Status.FALSE);
     assertThat(fabric.healthCondition("nodes/node3").status()).isEqualTo(Status.TRUE);
   }
@@ -70,25 +70,27 @@ class StatusCalculatorTest {
   @Test
   void offlineNodeDoesNotMakeItsPeersUnhealthy() {
     fabric.makeUnresponsive("node3");
-    fabric.report("node0", 3, "node3");
-    fabric.report("node1", 3, "node3");
+    fabric.report("node0", "node3");
+    fabric.report("node1", "node3");
+    fabric.report("node2", "node3");
+
     assertThat(fabric.healthCondition("nodes/node1").status()).isEqualTo(Status.TRUE);
     assertThat(fabric.healthCondition(LINE).status()).isEqualTo(Status.FALSE);
     assertThat(fabric.healthCondition(LINE).message())
-        .startsWith("node3: offline")
+        .startsWith("node node3 is offline")
         .doesNotContain("node1");
   }
 
   @Test
   void namesBrokenNodeAndItsCauseButNotItsPeers() {
-    List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, 3, "node3"));
-    fabric.report("node3", 3, "node0", "node1", "node2");
-    fabric.blame("node3", "blocked", "FORWARD drops packets");
+    List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, "node3"));
+    fabric.report("node3", "node0", "node1", "node2");
+    fabric.blame("node3", "firewall", "FORWARD drops packets");
     for (var object : List.of(LINE, "fabrics/beijing")) {
       assertThat(fabric.healthCondition(object).message())
           .isEqualTo("node3: FORWARD drops packets; run 'selvedge doctor' for details");
     }
-    assertThat(fabric.healthCondition("nodes/node3").reason()).isEqualTo("TunnelsDown");
+    assertThat(fabric.healthCondition("nodes/node3").reason()).isEqualTo("TunnelsDegraded");
     assertThat(fabric.healthCondition("nodes/node0").status()).isEqualTo(Status.TRUE);
   }
 
@@ -104,7 +106,7 @@ class StatusCalculatorTest {
   void isNotHealthyUntilChangeReachesAllNodes() {
     fabric.setPropagatedMembers("node0", "node1", "node2");
     assertThat(fabric.healthCondition(LINE).status()).isEqualTo(Status.UNKNOWN);
-    fabric.removeReport("node3");
+    fabric.nodes().mark("node3", HealthInputs.Trait.NOT_JOINED);
     assertThat(fabric.healthCondition(LINE).reason()).isEqualTo("NotJoined");
     assertThat(fabric.healthCondition("nodes/node3").reason()).isEqualTo("NotJoined");
     fabric.declareMembers("beijing.node1");
@@ -148,16 +150,15 @@ class StatusCalculatorTest {
 
   @Test
   void fabricIsReadyButNotHealthyUntilTheReachableEdgesHaveJoined() {
-    fabric.removeReport("node2");
-    fabric.removeReport("node3");
-    fabric.loseKubelet(3);
+    fabric.nodes().mark("node2", HealthInputs.Trait.NOT_JOINED);
+    fabric.nodes().mark("node3", HealthInputs.Trait.NOT_JOINED);
+    fabric.nodes().mark("node3", HealthInputs.Trait.KUBELET_UNREACHABLE);
 
     assertThat(fabric.conditions(FABRIC).get(ConditionType.READY))
         .isEqualTo(AcceptedConditions.ACCEPTED);
     assertThat(fabric.healthCondition(FABRIC).status()).isEqualTo(Status.FALSE);
-    assertThat(fabric.healthCondition(FABRIC).message()).startsWith("no host has joined as node2;");
-
-    fabric.report("node2", 3);
+    assertThat(fabric.healthCondition(FABRIC).message()).startsWith("node node2 has not joined;");
+    fabric.nodes().add("node2", "node2", HealthInputs.Trait.EDGE, "node0");
     assertThat(fabric.healthCondition(FABRIC))
         .isEqualTo(
             new StatusCondition(
@@ -167,13 +168,13 @@ class StatusCalculatorTest {
   @Test
   void edgeWithoutTunnelIsAFaultOnlyWhileKubernetesReachesIt() {
     fabric.makeUnresponsive("node3");
-    List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, 3, "node3"));
+    List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, "node3"));
     assertThat(fabric.healthCondition(FABRIC).status()).isEqualTo(Status.FALSE);
 
-    fabric.loseKubelet(3);
+    fabric.nodes().mark("node3", HealthInputs.Trait.KUBELET_UNREACHABLE);
     assertThat(fabric.healthCondition(FABRIC).status()).isEqualTo(Status.TRUE);
 
-    fabric.report("node1", 3, "node2", "node3");
+    fabric.report("node1", "node2", "node3");
     assertThat(fabric.healthCondition(FABRIC).status()).isEqualTo(Status.FALSE);
     for (var object : List.of(FABRIC, LINE)) {
       assertThat(fabric.conditions(object))
@@ -232,9 +233,9 @@ class StatusCalculatorTest {
         .isEqualTo(Status.TRUE);
 
     label(2, "a");
-    fabric.report("node1", 3, "node2");
+    fabric.report("node1", "node2");
     assertThat(fabric.healthCondition(LINE).tunnels()).isEqualTo(new TunnelCount(1, 0));
-    assertThat(fabric.healthCondition(LINE).message()).contains("between node1 and node2;");
+    assertThat(fabric.healthCondition(LINE).message()).contains("between node1 and node2 is down");
     var warning =
         Objects.requireNonNull(fabric.conditions(LINE).get(ConditionType.LABELS_PROTECTED));
     assertThat(warning.message()).contains("its own label shop", "3 members");

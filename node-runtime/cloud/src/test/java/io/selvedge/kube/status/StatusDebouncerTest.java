@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthInputs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,13 +71,13 @@ class StatusDebouncerTest {
   @Test
   void ignoresBriefTunnelFailure() {
     poll();
-    fabric.report("node1", 3, "node2");
+    fabric.report("node1", "node2");
     poll();
     assertThat(nextCheck).isEqualTo(now.plusSeconds(20));
     advance(Duration.ofSeconds(10));
-    fabric.report("node1", 3);
+    fabric.report("node1");
     poll();
-    fabric.report("node1", 3, "node2");
+    fabric.report("node1", "node2");
     advance(Duration.ofSeconds(10));
     poll();
     assertThat(written).isOne();
@@ -103,7 +104,7 @@ class StatusDebouncerTest {
   @Test
   void rateLimitsWritesOfFlappingStatus() {
     for (int i = 0; i < 3600; i++) {
-      fabric.report("node1", 3, i / 30 % 2 == 0 ? new String[0] : new String[] {"node2"});
+      fabric.report("node1", i / 30 % 2 == 0 ? new String[0] : new String[] {"node2"});
       poll();
       advance(Duration.ofSeconds(1));
     }
@@ -146,19 +147,21 @@ class StatusDebouncerTest {
 
   @Test
   void replacesNotJoinedPromptlyAsHostsJoinOneByOne() {
-    var nodes = List.of("node0", "node1", "node2", "node3");
-    nodes.forEach(fabric::removeReport);
+    var nodes = List.of("node1", "node2", "node3");
+    nodes.forEach(node -> fabric.nodes().mark(node, HealthInputs.Trait.NOT_JOINED));
     poll();
     advance(Duration.ofSeconds(20));
     for (var node : nodes) {
       poll();
-      assertThat(healthCondition().value().message()).contains("joined as " + node);
+      assertThat(healthCondition().value().message())
+          .startsWith("node %s has not joined".formatted(node));
+      fabric.nodes().add(node, node, HealthInputs.Trait.EDGE, "node0");
       fabric.makeUnresponsive(node);
       advance(Duration.ofSeconds(10));
     }
     poll();
     assertThat(healthCondition().value().reason()).isEqualTo("NodeUnresponsive");
-    nodes.forEach(node -> fabric.report(node, 3));
+    nodes.forEach(node -> fabric.report(node));
     poll();
     assertThat(healthCondition().value().status()).hasToString("True");
   }
@@ -167,7 +170,7 @@ class StatusDebouncerTest {
   @Test
   void observesNewGenerationWhileAChangeOfHealthIsDelayed() {
     poll();
-    fabric.report("node1", 3, "node2");
+    fabric.report("node1", "node2");
     line =
         new ObservedKubeObject(
             line.kind(), line.name(), line.uid(), 8, line.declared(), line.conditions());
@@ -186,11 +189,10 @@ class StatusDebouncerTest {
     var reasons = new ArrayList<String>();
     for (int second = 0; second < 180; second++) {
       if (second == 1) {
-        fabric.makeUnresponsive("node3");
-        fabric.blame("node3", "offline", "is offline");
+        fabric.nodes().switchOff("node3");
       }
       if (second == 60 && noticed) {
-        fabric.loseKubelet(3);
+        fabric.nodes().mark("node3", HealthInputs.Trait.KUBELET_UNREACHABLE);
       }
       for (var change :
           debouncer.dueChanges(List.of(object), fabric.calculator()::of, now, now).changes()) {

@@ -13,8 +13,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.paths.PathHealth;
+import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Run health checks on all nodes and list the problems. Errors are"
           + " marked with '!'. Warnings, such as an offline site, are marked with '-'.",
-      "On an edge node, only that node is checked. Exits with 1 if there is an error."
+      "With -o wide, also shows the details of each problem. On an edge node, only that node is"
+          + " checked. Exits with 1 if there is an error."
     },
     footer = {"  selvedge doctor", "  selvedge doctor edge1 -o json"})
 public final class DoctorCommand extends CliCommand {
@@ -64,31 +64,34 @@ public final class DoctorCommand extends CliCommand {
     return health.firstError().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  private static String text(FabricHealth health) {
+  private String text(FabricHealth health) {
     var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS");
     for (var node : health.nodes()) {
+      var link = node.measured();
       table.row(
           node.node(),
-          node.state(),
-          node.responded() ? "%d of %d healthy".formatted(node.healthy(), node.tunnels()) : "",
+          node.state().toString(),
+          node.responded()
+              ? "%d of %d healthy".formatted(node.healthyTunnels(), node.tunnels())
+              : "",
           node.responded() ? node.current() ? "synced" : "outdated" : "",
-          node.roundTripMillis() == null ? "" : node.roundTripMillis() + " ms",
-          node.lossPercent() == null ? "" : node.lossPercent() + "%");
+          link.roundTripMillis() == null ? "" : link.roundTripMillis() + " ms",
+          link.lossPercent() == null ? "" : link.lossPercent() + "%");
     }
-    long offline = health.nodes().stream().filter(NodeCheckResult::isOffline).count();
+    long offline = health.nodes().stream().filter(NodeHealth::isOffline).count();
+    boolean hasDetails = health.problems().stream().anyMatch(each -> !each.details().isEmpty());
     return "%s%s%d of %d nodes are healthy%s%s%n"
         .formatted(
             table.toSummary("nodes", "HEALTH", "healthy")
                 + new RemoteClusterTable(health.clusters()).table(),
             Terminal.problemSummary(health.allProblems()),
             health.nodes().stream()
-                .filter(node -> node.health() == PathHealth.HEALTHY && node.current())
+                .filter(node -> node.state() == NodeHealth.State.HEALTHY)
                 .count(),
             health.nodes().size(),
             offline == 0 ? "" : ", %d offline".formatted(offline),
-            health.rejections().isEmpty()
-                ? ""
-                : ", but part of the desired state was not accepted; for details, run 'selvedge"
-                    + " get' on a cloud node");
+            hasDetails && !Terminal.isWide()
+                ? "; for the details of the problems, add -o wide"
+                : "");
   }
 }

@@ -5,15 +5,20 @@ package io.selvedge.cli.node;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.cli.support.CliCommand;
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.RemoteClusterTable;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Texts;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.paths.PathHealth;
 import java.io.IOException;
@@ -21,6 +26,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -75,8 +81,19 @@ public final class LocalStatusCommand extends CliCommand {
 
   private ExitCode print(PrintWriter out) throws IOException {
     var status = status();
-    output.print(out, () -> text(status), () -> status);
+    output.print(out, () -> text(status, health(status.node())), () -> status);
     return ExitCode.DONE;
+  }
+
+  /** Returns what {@code doctor} shows, or null while the node has no configuration. */
+  private @Nullable FabricHealth health(String name) {
+    try {
+      var request = new DiagnosticsRequest.Checks(0, name, null);
+      var reply = NodeSocketClient.line(node.requirePath(), "GET " + request.uri());
+      return Json.fromTree(reply, FabricHealth.class);
+    } catch (IOException | CommandException unavailable) {
+      return null;
+    }
   }
 
   private static String problem(NodeStatus status) {
@@ -86,12 +103,14 @@ public final class LocalStatusCommand extends CliCommand {
     return status.inSync() ? "" : "this node has not applied the latest records";
   }
 
-  private static String text(NodeStatus status) {
+  private static String text(NodeStatus status, @Nullable FabricHealth health) {
     var node =
         new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS")
             .row(
                 status.node(),
-                lower(status.health()),
+                health == null
+                    ? lower(status.health())
+                    : health.nodes().getFirst().state().toString(),
                 Texts.join(",", status.roles()),
                 Objects.toString(status.site(), ""),
                 Objects.toString(status.fabricAddress(), ""),
@@ -120,8 +139,11 @@ public final class LocalStatusCommand extends CliCommand {
     }
     text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));
     var clusters = new RemoteClusterTable(status.clusters());
-    text.append(clusters.table()).append(clusters.findings());
-    status.faults().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
+    var problems =
+        health == null
+            ? status.faults().values().stream().map(Problem::error).toList()
+            : health.allProblems();
+    text.append(clusters.table()).append(clusters.findings()).append(Terminal.problems(problems));
     return text.toString();
   }
 }

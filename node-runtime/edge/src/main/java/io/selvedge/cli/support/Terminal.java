@@ -12,7 +12,6 @@ import java.util.TimeZone;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +29,9 @@ public final class Terminal {
   private static final int MIN_COLUMNS = 20;
 
   private static final int MAX_SIMILAR_PROBLEMS = 20;
+
+  /** The start of a line with a fix, which is never wrapped, so that its command can be copied. */
+  private static final String FIX_PREFIX = "  fix: ";
 
   private static final ScopedValue<Boolean> WIDE = ScopedValue.newInstance();
 
@@ -80,7 +82,8 @@ public final class Terminal {
     }
     var lines = new ArrayList<String>();
     for (var line : text.split("\n", -1)) {
-      lines.add(line.length() <= columns ? line : wrapLine(line, columns));
+      lines.add(
+          line.length() <= columns || line.startsWith(FIX_PREFIX) ? line : wrapLine(line, columns));
     }
     return String.join("\n", lines);
   }
@@ -132,10 +135,21 @@ public final class Terminal {
                 .formatted(problems.size() - shown.size()));
   }
 
-  /** Returns a line for each problem. Errors start with '!', and warnings with '-'. */
+  /**
+   * Returns a line for each problem, and one for its fix. Errors start with '!', and warnings with
+   * '-'. The wide format adds the details.
+   */
   public static String problems(List<Problem> problems) {
-    return problems.stream()
-        .map(each -> (each.isError() ? "! " : "- ") + each + "\n")
-        .collect(Collectors.joining());
+    var text = new StringBuilder();
+    for (var each : problems) {
+      text.append(each.isError() ? "! " : "- ").append(each.message()).append('\n');
+      if (isWide()) {
+        each.details().forEach(line -> text.append("    ").append(line).append('\n'));
+      }
+      if (!each.fix().isEmpty()) {
+        text.append(FIX_PREFIX).append(each.fix()).append('\n');
+      }
+    }
+    return text.toString();
   }
 }

@@ -46,8 +46,21 @@ public sealed interface DiagnosticsRequest {
     }
   }
 
-  /** Lists the remote clusters, without querying other nodes. */
-  record Clusters() implements DiagnosticsRequest {}
+  /**
+   * Evaluates the health of the fabric from the audit log. Only the authority on the same node can
+   * send this request.
+   *
+   * @param recorded the audit log's inputs; if it has no nodes, the previous ones are used
+   */
+  record Health(HealthInputs recorded, Time time) implements DiagnosticsRequest {
+    /** The time that the inputs describe. */
+    public enum Time {
+      PAST,
+      PRESENT,
+      /** The present, after a query of the few nodes that can add to the audit log's inputs. */
+      REFRESHED
+    }
+  }
 
   /** Lists the last known statistics of all nodes, and renews them in the background. */
   record Statistics() implements DiagnosticsRequest {}

@@ -4,7 +4,6 @@ package io.selvedge.node.diagnostics;
 
 import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -12,7 +11,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Queries;
@@ -29,8 +27,8 @@ import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,8 +48,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Calls block for at most a few seconds.
  */
 public final class DiagnosticsService {
-  /** The most edges that one health check queries. Each needs four TLS connections. */
-  static final int MAX_QUERIED_EDGES = 256;
 
   private final StatusRegistry statusRegistry;
   private final RemoteNodeClient remoteNodes;
@@ -59,8 +55,7 @@ public final class DiagnosticsService {
   private final NodeStatisticsExchange statistics;
   private final NodePairDiagnostics pairs;
   private final PodConnectionDiagnostics connections;
-  private final Supplier<List<Problem>> problems;
-  private final Supplier<Map<String, NodeCheckResult>> reportedHealth;
+  private final HealthCollector health;
   private final NodeQueryRouter queryRouter;
   private final SupportBundleTransfer bundles = new SupportBundleTransfer();
 
@@ -71,7 +66,7 @@ public final class DiagnosticsService {
    *     or empty if no reason is known
    * @param problems returns a problem for each part of the desired state that the authority did not
    *     accept
-   * @param reportedHealth returns the health of the nodes according to the audit log, by name
+   * @param kubelets returns whether Kubernetes reaches each node, by name; empty without Kubernetes
    */
   public DiagnosticsService(
       StatusRegistry statusRegistry,
@@ -80,13 +75,12 @@ public final class DiagnosticsService {
       PortTester portTester,
       Function<String, Optional<String>> absenceReason,
       Supplier<List<Problem>> problems,
-      Supplier<Map<String, NodeCheckResult>> reportedHealth) {
-    this.reportedHealth = reportedHealth;
-    this.problems = problems;
+      Supplier<Map<String, Boolean>> kubelets) {
     var nodeResolver = new NodeNameResolver(absenceReason);
     this.statusRegistry = statusRegistry;
     this.statistics = new NodeStatisticsExchange(statusRegistry);
     this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
+    this.health = new HealthCollector(statusRegistry, this.remoteNodes, problems, kubelets);
     this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
     this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
     this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
@@ -161,8 +155,8 @@ public final class DiagnosticsService {
             case Explain(var from, var to, var within) ->
                 connections.explain(state, from, to, new QueryDeadline(within));
             case Checks each -> checks(state, each);
-            case Clusters() ->
-                new RemoteClustersReply(RemoteClusterReport.ofFabric(statusRegistry));
+            case DiagnosticsRequest.Health each -> health.evaluate(state, each);
+
             case DiagnosticsRequest.Statistics() -> statistics.all(state.view());
             case DiagnosticsRequest.RefreshStatistics(var node) -> statistics.refresh(node);
             case DiagnosticsRequest.Pods() -> pods.list();
@@ -218,7 +212,7 @@ public final class DiagnosticsService {
       case Path(var to) ->
           to.equals(self.toString()) ? "" : Json.write(pairs.explainLocally(state, to));
       case Check(var revision) ->
-          Json.write(NodeCheckResult.local(name(state, self), statusRegistry, state, revision));
+          Json.write(NodeObservation.local(statusRegistry, state, revision).shortened());
       case FlightRecord() ->
           FlightRecordWriter.answer(statusRegistry.flightRecorder().of(name(state, senderNode)));
       case Endpoints endpoints -> Json.write(queryRouter.serviceLocally(state, endpoints));
@@ -250,51 +244,17 @@ public final class DiagnosticsService {
                 Duration.ofSeconds(4));
   }
 
-  /** Checks the nodes. A large fabric queries only the edges that have reported a problem. */
   private FabricHealth checks(ViewAndPlan state, Checks request) {
-    var deadline = new QueryDeadline(request.within());
     var only = request.node();
-    var named =
-        Stream.of(Objects.toString(request.query(), "").split(",", -1))
-            .limit(MAX_QUERIED_EDGES)
-            .collect(Collectors.toSet());
-    var all = visibleNodes(state);
-    var selected = only == null ? List.<NodeGrant>of() : select(state, all, only);
-    var queried = new ArrayList<Subject>();
-    var results = new ArrayList<NodeCheckResult>();
-    boolean large = all.size() - state.view().cloudGrants().size() > MAX_QUERIED_EDGES;
-    var reported = large ? reportedHealth.get() : Map.<String, NodeCheckResult>of();
-    for (var node : all) {
-      var grant = grant(state, node);
-      var known = reported.get(grant.name());
-      if (!large
-          || !grant.isEdge()
-          || selected.contains(grant)
-          || named.contains(grant.name())
-          || (known != null && known.isCulprit() && queried.size() < MAX_QUERIED_EDGES)) {
-        queried.add(node);
-      } else {
-        results.add(
-            known != null
-                ? known
-                : NodeCheckResult.withoutResponse(grant.name(), "has not reported its health"));
-      }
-    }
-    results.addAll(
-        remoteNodes.queryAll(
-            state,
-            queried,
-            deadline,
-            node -> check(state, node, NodeConfigDigest.of(state.view(), node))));
-    deadline
-        .pending()
-        .forEach(name -> results.add(NodeCheckResult.withoutResponse(name, "did not respond")));
-    var health = FabricHealth.of(statusRegistry, state.view(), results, problems.get());
-    return selected.isEmpty()
-        ? health
-        : health.only(
-            selected.stream().map(NodeGrant::name).collect(Collectors.toSet()),
-            selected.getFirst().site());
+    var selected =
+        (only == null ? List.<NodeGrant>of() : select(state, visibleNodes(state), only))
+            .stream().map(NodeGrant::name).collect(Collectors.toSet());
+    var named = new HashSet<>(selected);
+    Stream.of(Objects.toString(request.query(), "").split(",", -1))
+        .limit(HealthCollector.MAX_QUERIED_EDGES)
+        .forEach(named::add);
+    var result = health.check(state, new QueryDeadline(request.within()), named);
+    return selected.isEmpty() ? result : result.only(selected);
   }
 
   /** Returns the node with the given name, or else the nodes of the site with that name. */
@@ -316,24 +276,9 @@ public final class DiagnosticsService {
   }
 
   /** Returns all nodes on a cloud node, and otherwise only the local node. */
-  private static Collection<Subject> visibleNodes(ViewAndPlan state) {
+  static Collection<Subject> visibleNodes(ViewAndPlan state) {
     var self = state.self();
     return isCloud(state, self) ? state.view().grants().keySet() : List.of(self);
-  }
-
-  private CompletionStage<NodeCheckResult> check(ViewAndPlan state, Subject node, String revision) {
-    var name = name(state, node);
-
-    return node.equals(state.self())
-        ? CompletableFuture.completedStage(
-            NodeCheckResult.local(name, statusRegistry, state, revision))
-        : remoteNodes.query(
-            state,
-            node,
-            new Check(revision),
-            NodeCheckResult.class,
-            reply -> reply.sentBy(name),
-            why -> NodeCheckResult.withoutResponse(name, why));
   }
 
   private ViewAndPlan state() {

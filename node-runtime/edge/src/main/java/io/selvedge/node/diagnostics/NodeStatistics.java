@@ -3,7 +3,6 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +36,6 @@ public record NodeStatistics(
    * @param bytes the traffic through the node's tunnels in the last 24 hours
    * @param policyDrops the packets that network policies have denied in the last 10 minutes
    * @param uplinks the configured uplinks, with the usage of those that are metered
-   * @param problems the first of the node's own problems, which the audit log stores only in part
    */
   public record Measurements(
       @Nullable String version,
@@ -45,10 +43,9 @@ public record NodeStatistics(
       @Nullable Long lossPercent,
       @Nullable Long bytes,
       @Nullable Long policyDrops,
-      List<NodeStatus.Uplink> uplinks,
-      List<Problem> problems) {
+      List<NodeStatus.Uplink> uplinks) {
     public static final Measurements NONE =
-        new Measurements(null, null, null, null, null, List.of(), List.of());
+        new Measurements(null, null, null, null, null, List.of());
   }
 
   /** The statistics of all nodes, by name. */

@@ -11,7 +11,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.NodeStatistics.Measurements;
 import io.selvedge.node.diagnostics.NodeStatistics.NatBehavior;
 import io.selvedge.node.status.BuildVersion;
-import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.RecentSum;
 import io.selvedge.node.status.StatusRegistry;
@@ -51,7 +50,6 @@ public final class NodeStatisticsExchange {
   private static final Duration REQUEST_PAUSE = Duration.ofMillis(5);
 
   private static final Duration MIN_REFRESH_AGE = Duration.ofSeconds(5);
-  private static final int MAX_PROBLEMS = 3;
 
   private final StatusRegistry status;
   private final RecentSum bytes = new RecentSum(Duration.ofDays(1));
@@ -200,8 +198,7 @@ public final class NodeStatisticsExchange {
             link.isMeasured() ? Math.round(100 * link.loss()) : null,
             bytes.sum(),
             denied.isEmpty() ? null : drops.sum(),
-            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
-            LocalNodeHealth.of(status).problems().stream().limit(MAX_PROBLEMS).toList());
+            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList());
       } catch (IOException unreadable) {
         LOG.debug("failed to measure this node", unreadable);
         return Measurements.NONE;

@@ -13,7 +13,9 @@ import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The places where network policies are not enforced as written, for {@code selvedge doctor}. There
@@ -30,7 +32,8 @@ public final class PolicyEnforcementGaps {
 
   private PolicyEnforcementGaps() {}
 
-  static List<Problem> of(StatusRegistry statusRegistry, View view, List<NodeCheckResult> nodes) {
+  static List<Problem> of(
+      StatusRegistry statusRegistry, View view, Map<String, NodeObservation> nodes) {
     var findings = new ArrayList<Problem>();
     var intent = statusRegistry.intent();
     var snapshot = statusRegistry.policyState().policies().snapshot();
@@ -48,30 +51,25 @@ public final class PolicyEnforcementGaps {
             .filter(grant -> !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
             .map(grant -> grant.name())
             .collect(Collectors.toSet());
+    // A node that has failed to apply the policies reports a fault itself.
     for (var mode :
         List.of(
             PolicyEnforcementState.Mode.WAITING,
             PolicyEnforcementState.Mode.CLOSED,
-            PolicyEnforcementState.Mode.DISABLED,
-            PolicyEnforcementState.Mode.FAILED)) {
+            PolicyEnforcementState.Mode.DISABLED)) {
       var names =
-          nodes.stream()
+          nodes.entrySet().stream()
               .filter(node ->
-                  node.networkPolicy() != null
-                      && node.networkPolicy().state().equals(EnumNames.kebab(mode)))
-              .map(NodeCheckResult::node)
+                  Stream.ofNullable(node.getValue().measured().networkPolicy())
+                      .anyMatch(policy -> policy.state().equals(EnumNames.kebab(mode))))
+              .map(Map.Entry::getKey)
               .filter(attaching::contains)
               .sorted()
               .toList();
       if (!names.isEmpty()) {
         var reason =
-            mode == PolicyEnforcementState.Mode.FAILED
-                ? Problem.error(
-                    "the rules could not be applied, and earlier rules may be in effect",
-                    "fix the error that the node reports")
-                : Problem.error(
-                    "the current policies have not arrived there",
-                    LocalPolicyExplainer.WAITING_FIX);
+            Problem.error(
+                "the current policies have not arrived there", LocalPolicyExplainer.WAITING_FIX);
         findings.add(
             reason.withPrefix(
                 "network policies are not enforced on %s: "

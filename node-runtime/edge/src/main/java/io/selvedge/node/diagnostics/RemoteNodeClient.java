@@ -66,17 +66,24 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
   }
 
   /**
-   * Returns whether no tunnel to a node is up, including a newly planned peer that has no path
-   * status yet. Such a node is not queried, because Akka would keep retrying the connection for a
-   * long time.
+   * Returns whether no connector has a tunnel to a node, including a newly planned peer that has no
+   * path status yet. Such a node is not queried, because Akka would keep retrying the connection
+   * for a long time.
    */
   private boolean lacksTunnel(ViewAndPlan state, Subject node) {
+    var name = DiagnosticsService.name(state, node);
     var paths = statusRegistry.paths().peers();
-    var path = paths.get(DiagnosticsService.name(state, node));
-    if (path == null
-        && state.plan().isForwarding()
-        && state.plan().assignment().unassigned().containsKey(node)) {
-      return state.view().connectorsOf(node).isEmpty();
+    var path = paths.get(name);
+    boolean isUnassigned = path == null && state.plan().assignment().unassigned().containsKey(node);
+    if (state.plan().isForwarding()) {
+      boolean usesOtherConnector =
+          state.view().connectorsOf(node).stream().anyMatch(each -> !each.equals(state.self()));
+      if (usesOtherConnector && !statusRegistry.fabricHealth().isOffline(name)) {
+        return false;
+      }
+      if (isUnassigned) {
+        return true;
+      }
     }
     return path == null
         ? !paths.isEmpty() && state.plan().peers().containsKey(node)
@@ -123,11 +130,8 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                 failure.getCause() instanceof IllegalStateException notSent
                     ? "cannot be queried: " + notSent.getMessage()
                     : healthy
-                        ? "is not responding, although its pods answered the"
-                            + " last probe: it is overloaded, has just lost its"
-                            + " connection, or its agent is not running"
-                        : "is not responding: it is powered off, overloaded"
-                            + " or unreachable from this node"));
+                        ? "is not responding, although its tunnel works"
+                        : "is not responding"));
   }
 
   /**

@@ -59,7 +59,7 @@ final class HealthChangeDetector {
       }
     }
     firstRound = false;
-    if (own.reason() != LocalNodeHealth.Reason.STARTING) {
+    if (own.health() != PathHealth.UNKNOWN) {
       for (var change : node.observe(observation(own), now)) {
         changes.add(new NodeInput.HealthChanged(null, change));
       }
@@ -82,24 +82,26 @@ final class HealthChangeDetector {
     }
     return new HealthDebouncer.Observation(
         level(health.health()),
-        fault.problem().toLine(HealthChange.MAX_CAUSE_LENGTH),
+        fault.problem().message(),
         List.of(fault.step(), key(fault.problem())),
         !fault.step().isOnThisHost());
   }
 
   private static HealthDebouncer.Observation observation(LocalNodeHealth own) {
-    return own.health() == PathHealth.HEALTHY
-        ? HealthDebouncer.Observation.HEALTHY
-        : new HealthDebouncer.Observation(
-            level(own.health()),
-            own.summary(),
-            List.of(own.reason(), own.problems().stream().map(HealthChangeDetector::key).toList()),
-            own.reason() == LocalNodeHealth.Reason.ISOLATED);
+    if (own.problems().isEmpty()) {
+      return HealthDebouncer.Observation.HEALTHY;
+    }
+    var first = own.problems().getFirst();
+    return new HealthDebouncer.Observation(
+        level(own.health()),
+        first.message(),
+        key(first),
+        first.code().equals(LocalNodeHealth.ISOLATED));
   }
 
-  /** Identifies a cause without its message, which may contain counters. */
-  private static Problem key(Problem problem) {
-    return problem.withMessage("");
+  /** Identifies a cause without the counters in its message. */
+  private static String key(Problem problem) {
+    return problem.code() + problem.message().replaceAll("\\d", "");
   }
 
   private static HealthChange.Level level(PathHealth health) {

@@ -11,14 +11,23 @@ import java.util.Locale;
  * is derived from the constant's name. {@code docs/reference/metrics.md} is generated from it.
  */
 enum Metric {
-  HEALTH(
-      Type.GAUGE, "Health of the node: 1 for the current state, 0 for the other states", "health"),
   READY(Type.GAUGE, "1 if the node itself is healthy, regardless of its peers, otherwise 0"),
   FAULT(Type.GAUGE, "1 for each component of the node that currently has a fault", "part"),
   UPTIME_SECONDS(
       Type.GAUGE,
       "Uptime of the JVM, the node agent and the Akka cluster member; 0 if not running",
       "plane"),
+  PROBLEM(
+      Type.GAUGE,
+      "1 for each problem that doctor lists; only on the node that reads the manifests",
+      "code",
+      "subject",
+      "severity"),
+  NODE_UNHEALTHY(
+      Type.GAUGE,
+      "1 for each node that is not healthy; only on the node that reads the manifests",
+      "peer",
+      "health"),
 
   TUNNELS(Type.GAUGE, "Number of tunnels, by state", "state"),
   TUNNELS_BY_PATH(Type.GAUGE, "Number of tunnels, by the path that their packets take", "path"),
@@ -41,13 +50,7 @@ enum Metric {
       Type.GAUGE,
       "Share of the recent probes of the peer that got no reply, without outages",
       "peer"),
-  PEER_OFFLINE(
-      Type.GAUGE,
-      "1 for each offline edge; only on the node that reads the manifests",
-      "peer",
-      "peer_site",
-      "scope",
-      "expected"),
+
   UPLINK(Type.GAUGE, "1 for each configured uplink, labeled with its state", "device", "state"),
   UPLINK_USED_BYTES(
       Type.GAUGE,

@@ -12,7 +12,6 @@ import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
-import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Capacity;
 import io.selvedge.node.status.DnsServerState;
@@ -70,6 +69,7 @@ public record NodeMetrics(
   String text() {
     var text = new PrometheusWriter();
     node(text);
+    fabric(text);
     tunnels(text);
     host(text);
     gossip(text);
@@ -87,8 +87,7 @@ public record NodeMetrics(
   }
 
   private void node(PrometheusWriter text) {
-    text.family(Metric.HEALTH);
-    addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
+
     text.family(Metric.READY)
         .add(LocalNodeHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
     text.family(Metric.FAULT);
@@ -123,37 +122,19 @@ public record NodeMetrics(
     measured.forEach(each -> text.add(each.quality().roundTripMillis() / 1e3, each.peer()));
     text.family(Metric.TUNNEL_LOSS_RATIO);
     measured.forEach(each -> text.add(each.quality().loss(), each.peer()));
-    offlineEdges(text);
     uplinks(text);
     text.family(Metric.PROBES_TOTAL);
     probes.forEach((use, result, count) -> text.add(count, use, result));
   }
 
-  private void offlineEdges(PrometheusWriter text) {
-    text.family(Metric.PEER_OFFLINE);
-    var offline = statusRegistry.offlineEdges();
-    var state = statusRegistry.viewAndPlan();
-    if (state == null || offline.since().isEmpty()) {
-      return;
-    }
-    var edges =
-        state
-            .view()
-            .nodeGrants()
-            .filter(NodeGrant::isEdge)
-            .collect(Collectors.partitioningBy(edge -> offline.since().containsKey(edge.name())));
-    var online =
-        edges.getOrDefault(false, List.of()).stream()
-            .map(NodeGrant::site)
-            .collect(Collectors.toSet());
-    for (var edge : edges.getOrDefault(true, List.of())) {
-      text.add(
-          1,
-          edge.name(),
-          edge.site(),
-          online.contains(edge.site()) ? "node" : "site",
-          String.valueOf(offline.expected().contains(edge.name())));
-    }
+  private void fabric(PrometheusWriter text) {
+    text.family(Metric.PROBLEM);
+    statusRegistry.fabricHealth().problems().stream()
+        .map(each -> List.of(each.code(), each.subject(), EnumNames.lower(each.severity())))
+        .distinct()
+        .forEach(labels -> text.add(1, labels.toArray(String[]::new)));
+    text.family(Metric.NODE_UNHEALTHY);
+    statusRegistry.fabricHealth().unhealthy().forEach((node, state) -> text.add(1, node, state));
   }
 
   private void uplinks(PrometheusWriter text) {

@@ -12,7 +12,7 @@ final class PrometheusWriter {
   static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
   private final StringBuilder text = new StringBuilder(16 * 1024);
-  private Metric family = Metric.HEALTH;
+  private Metric family = Metric.READY;
 
   /** Starts a metric family. Samples are added to this family until the next one is started. */
   PrometheusWriter family(Metric metric) {

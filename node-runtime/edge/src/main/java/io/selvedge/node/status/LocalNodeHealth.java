@@ -2,61 +2,49 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthModel;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
- * The health of a node itself, which excludes problems that its peers cause. It determines the
- * node's readiness.
+ * The health of a node as the node itself observes it, which excludes problems that its peers
+ * cause. It determines the node's readiness, and is the node's observation for the fabric's health.
  *
- * @param problems empty if the node is healthy
+ * @param problems empty if the node is healthy; those that stop traffic come first
  */
-public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> problems) {
+public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
   /**
    * The fault of a cloud agent that reaches no edge. It does not affect the agent's own health,
    * because the cause may be on the connector or on the edges.
    */
   public static final String EDGES_FAULT = "edges";
 
-  private static final LocalNodeHealth HEALTHY =
-      new LocalNodeHealth(PathHealth.HEALTHY, Reason.NONE, List.of());
+  /**
+   * The code for a node that reaches no connector and no peer at another site. The node cannot
+   * determine whether its uplink or the connectors have failed.
+   */
+  public static final String ISOLATED = "isolated";
 
-  /** The start of the cause of {@link Reason#ISOLATED}. */
-  public static final String ISOLATED_MESSAGE =
-      "the node is offline, because it reaches no connector and no other site";
+  /** The code for a node that has not applied a plan or probed a connector yet. */
+  public static final String STARTING = "starting";
 
-  private static final int MAX_SUMMARY_LENGTH = 220;
-  private static final int MAX_SUMMARY_PROBLEMS = 3;
+  public static final String FIREWALL = "firewall";
 
-  /** The kind of problem that makes a node unhealthy. */
-  public enum Reason {
-    NONE,
-    /** The node has not applied a plan or probed a connector yet. */
-    STARTING,
-    /** A component has a fault. */
-    FAULT,
-    /** The host stops pod traffic or the packets of the tunnels. */
-    BLOCKED,
-    /**
-     * The node reaches no connector and no peer at another site. The node cannot determine whether
-     * its uplink or the connectors have failed.
-     */
-    ISOLATED,
-    /** The results of all nodes attribute failed tunnels to this node. */
-    TUNNELS,
-    /** The node is an edge that did not respond, and that its peers cannot reach. */
-    OFFLINE,
-    /** The node did not respond to a query for another reason. */
-    UNRESPONSIVE
-  }
+  /** The codes of the faults that can break tunnels. */
+  private static final Pattern STOPS_TRAFFIC =
+      Pattern.compile(
+          "firewall|route|node|routes|paths|filter|plan|ipsec.*|cni|conntrack|records|gossip"
+              + "|underlay|address|grant|uplinks|threads|tcp-encap");
 
   public LocalNodeHealth {
     problems = List.copyOf(problems);
@@ -70,15 +58,16 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
     var problems = new ArrayList<Problem>();
     for (var each : status.problems().all()) {
       if (each.isError() && !each.code().equals(EDGES_FAULT)) {
-        problems.add(each.withPrefix(each.code() + ": "));
+        problems.add(withCodePrefix(each));
       }
     }
     if (plan == null) {
-      problems.addFirst(Problem.error("no plan has been applied to the host yet"));
-      return new LocalNodeHealth(PathHealth.UNKNOWN, Reason.STARTING, problems);
+      return problems.isEmpty()
+          ? starting("no plan has been applied to the host yet")
+          : new LocalNodeHealth(PathHealth.DOWN, problems);
     }
     if (!host.fullyApplied() && problems.isEmpty()) {
-      problems.add(Problem.error("the plan is only partly applied to the host"));
+      problems.add(error("plan", Problem.error("the plan is only partly applied to the host")));
     }
     var tunnels = status.tunnels().health();
     var paths = status.paths().peers();
@@ -97,67 +86,75 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
     }
     boolean disconnected =
         !connectors.isEmpty() && connectors.stream().noneMatch(LocalNodeHealth::passesTraffic);
-    var blocked = blockedTraffic(tunnels.values(), disconnected);
-    if (!blocked.isEmpty() || !problems.isEmpty()) {
-      problems.addAll(blocked);
+    if (problems.stream().noneMatch(LocalNodeHealth::stopsTraffic)) {
+      blockedTraffic(tunnels.values(), disconnected).ifPresent(problems::add);
+    }
+    if (!problems.isEmpty()) {
+      problems.sort(Comparator.comparing(each -> !stopsTraffic(each)));
       boolean down =
           !tunnels.isEmpty()
               && tunnels.values().stream().noneMatch(LocalNodeHealth::passesTraffic)
               && tunnels.values().stream().anyMatch(LocalNodeHealth::isStoppedHere);
-      return new LocalNodeHealth(
-          down ? PathHealth.DOWN : PathHealth.DEGRADED,
-          blocked.isEmpty() && !down ? Reason.FAULT : Reason.BLOCKED,
-          problems);
+      return new LocalNodeHealth(down ? PathHealth.DOWN : PathHealth.DEGRADED, problems);
     }
     boolean isolated = disconnected && !reachesOtherSite && !isConnector;
     var failed = connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
     if (isolated && failed.isPresent()) {
+      var message = "no connector is reachable";
       var fault = failed.get().fault();
       var cause = edgesFault != null || fault == null ? edgesFault : fault.problem();
       return new LocalNodeHealth(
           tunnels.values().stream().anyMatch(LocalNodeHealth::passesTraffic)
               ? PathHealth.DEGRADED
               : PathHealth.DOWN,
-          Reason.ISOLATED,
           List.of(
-              cause == null
-                  ? Problem.error(ISOLATED_MESSAGE)
-                  : cause.withPrefix(ISOLATED_MESSAGE + ": ")));
+              error(
+                  ISOLATED,
+                  cause == null
+                      ? Problem.error(message + HealthModel.UNKNOWN_CAUSE)
+                      : cause.withPrefix(message + ": "))));
     }
     return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
-        ? new LocalNodeHealth(
-            PathHealth.UNKNOWN,
-            Reason.STARTING,
-            List.of(Problem.error("there are no probe results yet")))
-        : HEALTHY;
+        ? starting("there are no probe results yet")
+        : new LocalNodeHealth(PathHealth.HEALTHY, List.of());
+  }
+
+  private static LocalNodeHealth starting(String message) {
+    var problem = error(STARTING, Problem.error(message, "wait a few seconds"));
+    return new LocalNodeHealth(PathHealth.UNKNOWN, List.of(problem));
+  }
+
+  private static Problem error(String code, Problem problem) {
+    return withCodePrefix(problem.withCode(code));
+  }
+
+  /** Starts a message with the code, which is how the audit log stores the code. */
+  public static Problem withCodePrefix(Problem problem) {
+    return problem.withPrefix(problem.code() + ": ");
+  }
+
+  /** Returns whether a problem of a node explains the failure of that node's tunnels. */
+  public static boolean stopsTraffic(Problem problem) {
+    return problem.isError() && STOPS_TRAFFIC.matcher(problem.code()).matches();
   }
 
   /**
-   * Returns one problem for each cause on this host that stops traffic to peers. Causes that are
-   * already listed as a fault are omitted.
+   * Returns the first cause on this host that stops traffic to a peer, with its step as the code.
    *
    * @param disconnected whether no tunnel to or from a connector works; an uncertain cause on this
    *     host, such as dropped IKE packets from an unknown sender, is then accepted
    */
-  private static List<Problem> blockedTraffic(
+  private static Optional<Problem> blockedTraffic(
       Collection<PeerHealth> tunnels, boolean disconnected) {
-    var byCause = new LinkedHashMap<String, List<Problem>>();
     for (var tunnel : tunnels) {
       var fault = tunnel.fault();
       if (fault != null
           && isStoppedHere(tunnel)
-          && (fault.own() || (disconnected && tunnel.health() == PathHealth.DOWN))
-          && fault.problem().code().isEmpty()) {
-        byCause
-            .computeIfAbsent(fault.problem().message(), _ -> new ArrayList<>())
-            .add(fault.problem());
+          && (fault.own() || (disconnected && tunnel.health() == PathHealth.DOWN))) {
+        return Optional.of(error(EnumNames.lower(fault.step()), fault.problem()));
       }
     }
-    return byCause.values().stream()
-        .map(same ->
-            same.getFirst()
-                .withPrefix("on %d of %d tunnels, ".formatted(same.size(), tunnels.size())))
-        .toList();
+    return Optional.empty();
   }
 
   private static boolean isStoppedHere(PeerHealth tunnel) {
@@ -173,15 +170,5 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
     var state = status.viewAndPlan();
     var grant = state == null ? null : state.ownGrant();
     return grant != null && grant.isConnector();
-  }
-
-  /** Returns the first problems as one short line, for conditions and the audit log. */
-  public String summary() {
-    int listed = Math.min(problems.size(), MAX_SUMMARY_PROBLEMS);
-    return problems.stream()
-            .limit(listed)
-            .map(each -> each.toLine(MAX_SUMMARY_LENGTH / listed - 4))
-            .collect(Collectors.joining("; "))
-        + (problems.size() > listed ? "; %d more".formatted(problems.size() - listed) : "");
   }
 }

@@ -196,7 +196,7 @@ public final class StatusRegistry {
       new ChangeLatencyTracker(() -> health() == PathHealth.HEALTHY);
   private volatile Supplier<@Nullable Long> dropped = () -> null;
   private volatile Supplier<Optional<StaleIntentReasons>> intentSource = Optional::empty;
-  private volatile Supplier<OfflineEdges> offlineEdges = () -> OfflineEdges.NONE;
+  private volatile FabricHealthSummary fabricHealth = FabricHealthSummary.NONE;
   private volatile Supplier<@Nullable Intent> intent = () -> null;
   private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
       new ConcurrentSkipListMap<>();
@@ -408,12 +408,12 @@ public final class StatusRegistry {
     return intent.get();
   }
 
-  public void setOfflineEdges(Supplier<OfflineEdges> source) {
-    offlineEdges = source;
+  public void publish(FabricHealthSummary health) {
+    fabricHealth = health;
   }
 
-  public OfflineEdges offlineEdges() {
-    return offlineEdges.get();
+  public FabricHealthSummary fabricHealth() {
+    return fabricHealth;
   }
 
   /** Sets the supplier of {@link #intentSource}. */

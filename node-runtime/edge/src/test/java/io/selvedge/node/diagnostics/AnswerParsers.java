@@ -3,6 +3,8 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.json.Json;
+import java.util.List;
+import java.util.Map;
 
 /** Exposes the parsers for diagnostic replies from other nodes to the fuzzer. */
 public final class AnswerParsers {
@@ -12,7 +14,12 @@ public final class AnswerParsers {
     var _ = PeerRequest.parse(text);
     var tree = Json.parseUntrusted(text);
     try {
-      Json.write(Json.fromTree(tree, NodeCheckResult.class).sentBy("a"));
+      var reply = Json.fromTree(tree, NodeObservation.class).from(NodeObservation.Source.QUERY);
+      var nodes =
+          List.of(
+              HealthInputs.Node.of("a", "a", List.of("edge")),
+              HealthInputs.Node.of("b", "b", List.of("connector")));
+      Json.write(HealthModel.evaluate(HealthInputs.recorded(nodes, Map.of("a", reply), Map.of())));
       return;
     } catch (IllegalArgumentException otherReply) {
       /* The text may be a path instead. */

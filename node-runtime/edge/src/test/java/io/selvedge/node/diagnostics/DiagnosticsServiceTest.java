@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
@@ -104,14 +105,15 @@ class DiagnosticsServiceTest {
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void returnsPartialResultAtDeadlineWhenNodeHangs() throws IOException {
     frozen.add(fabric.address(1));
+    markApplied(0);
     var checks = parse(cloud.answer("/v1/checks?within=0")).get("body");
     assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
     assertThat(Json.read(checks.toString(), FabricHealth.class).nodes())
-        .map(NodeCheckResult::responded)
+        .map(NodeHealth::responded)
         .containsExactly(true, false, false, false);
     assertThat(cloud.answer(new DiagnosticsRequest.Checks(2_000)).reply(FabricHealth.class).nodes())
-        .filteredOn(each -> each.cause().equals("did not respond"))
-        .map(NodeCheckResult::node)
+        .filteredOn(each -> each.cause().endsWith("has not responded yet"))
+        .map(NodeHealth::node)
         .containsExactly("node1");
 
     var body = parse(cloud.answer("/v1/explain?from=node1&to=node2&within=1")).get("body");
@@ -271,12 +273,15 @@ class DiagnosticsServiceTest {
   @Test
   void checksAllNodesAndReportsUnresponsiveNode() throws IOException {
     running.remove(fabric.address(3));
+    markApplied(0);
+
     var body = parse(cloud.answer("/v1/checks")).get("body");
+
     assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
     assertThat(body.at("/nodes")).hasSize(4);
     assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
     assertThat(body.at("/nodes/3/cause").textValue()).contains("is not responding");
-    assertThat(body.at("/nodes/1/unresponsive"))
+    assertThat(body.at("/nodes/1/failedPeers"))
         .as("tunnels that have not been probed are not reported as healthy")
         .hasToString("[\"node0\",\"node2\",\"node3\"]");
     assertThat(body.at("/communities")).hasToString("{\"line\":[\"node1\",\"node2\",\"node3\"]}");
@@ -294,13 +299,14 @@ class DiagnosticsServiceTest {
             _ -> Optional.empty(),
             List::of,
             Map::of);
+    markApplied(0);
     assertThat(parse(starting.answer("/v1/checks")).at("/body/nodes/1/cause"))
-        .hasToString("\"cannot be queried: it is starting\"");
+        .hasToString("\"the node cannot be queried: it is starting\"");
   }
 
   @Test
   void queriesOnlyEdgesWithReportedProblemsInLargeFabric() {
-    var large = new SmallFabric("127.87.0.0/16", DiagnosticsService.MAX_QUERIED_EDGES + 1);
+    var large = new SmallFabric("127.87.0.0/16", HealthCollector.MAX_QUERIED_EDGES + 1);
     var status = new StatusRegistry();
     status.publish(new StatusRegistry.ViewAndPlan(large.view(), large.plan(0)));
     var queried = ConcurrentHashMap.<IpAddress>newKeySet();
@@ -315,12 +321,21 @@ class DiagnosticsServiceTest {
             (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
             _ -> Optional.empty(),
             List::of,
-            () ->
-                Map.of(
-                    "node1",
-                    NodeCheckResult.reported("node1", "healthy", null),
-                    "node2",
-                    NodeCheckResult.reported("node2", "degraded", "disk full")));
+            Map::of);
+    var fault = List.of(Problem.error("disk full"));
+    var recorded =
+        HealthInputs.recorded(
+            List.of(HealthInputs.Node.of("node1", "node1", List.of("edge"))),
+            Map.of(
+                "node1",
+                NodeObservation.recorded(PathHealth.HEALTHY, List.of(), Map.of()),
+                "node2",
+                NodeObservation.recorded(PathHealth.DEGRADED, fault, Map.of())),
+            Map.of());
+    var _ =
+        connector.answer(
+            new DiagnosticsRequest.Health(recorded, DiagnosticsRequest.Health.Time.PRESENT));
+    assertThat(queried).isEmpty();
 
     var nodes =
         connector.answer(new DiagnosticsRequest.Checks(2_000)).reply(FabricHealth.class).nodes();
@@ -328,10 +343,10 @@ class DiagnosticsServiceTest {
     assertThat(queried).containsExactly(large.address(2));
     var _ = connector.answer(new DiagnosticsRequest.Checks(2_000, null, "node1"));
     assertThat(queried).containsExactlyInAnyOrder(large.address(1), large.address(2));
-    assertThat(nodes).hasSize(DiagnosticsService.MAX_QUERIED_EDGES + 2);
+    assertThat(nodes).hasSize(HealthCollector.MAX_QUERIED_EDGES + 2);
     assertThat(nodes)
-        .filteredOn(NodeCheckResult::responded)
-        .map(NodeCheckResult::node)
+        .filteredOn(NodeHealth::responded)
+        .map(NodeHealth::node)
         .containsExactlyInAnyOrder("node0", "node1");
   }
 

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Problem;
 import io.selvedge.node.status.RecentSum;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
@@ -39,14 +38,11 @@ class NodeStatisticsExchangeTest {
   }
 
   @Test
-  void sendsTheWholeFixAndNoDropsFromBeforeItsStart() {
-    var fix = "run 'nft insert rule %s'".formatted("x".repeat(300));
-    edgeStatus.problems().set("firewall", Problem.error("packets are dropped", fix));
+  void sendsNoDropsFromBeforeItsStart() {
     edgeStatus.setPolicyDrops(() -> Map.of("ingress", 70L));
 
     await().until(() -> statistics().measuredAt() != null);
 
-    assertThat(statistics().measured().problems()).map(Problem::fix).containsExactly(fix);
     assertThat(statistics().measured().policyDrops()).isZero();
   }
 

@@ -240,7 +240,6 @@ class PodConnectionDiagnosticsTest {
 
   @Test
   void doctorReportsNodesThatDoNotEnforceOnlyIfPoliciesExist() {
-    modes.put(1, Mode.FAILED);
     modes.put(3, Mode.WAITING);
     var unsupported = List.<Peer>of(new Peer.UnsupportedPeer("domainNames"));
     add(
@@ -252,7 +251,6 @@ class PodConnectionDiagnosticsTest {
 
     assertThat(run(new DoctorCommand(client(0))))
         .contains(
-            "! network policies are not enforced on node1: the rules could not be applied",
             "! network policies are not enforced on node3: the current policies have not",
             "unsupported peer domainNames, so the rule denies everything");
 

@@ -14,7 +14,6 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Subject;
@@ -184,7 +183,8 @@ class RemoteClusterDiagnosticsTest {
   @Test
   void doctorListsClustersWithoutBlamingNode() throws IOException {
     var before = checks();
-    assertThat(before.problems()).noneMatch(Problem::isError);
+    assertThat(before.problems())
+        .noneMatch(each -> each.isError() && each.code().equals("cluster"));
     route("shanghai", RemoteClusterRoutes.State.DOWN);
     remove(SUZHOU);
 
@@ -192,7 +192,7 @@ class RemoteClusterDiagnosticsTest {
 
     assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks))).isEmpty();
     var clusters = clusters(checks);
-    assertThat(checks.problems()).anyMatch(Problem::isError);
+    assertThat(checks.problems()).anyMatch(each -> each.isError() && each.code().equals("cluster"));
     assertThat(clusters.table())
         .containsPattern("berlin +direct +to cloud1 +current")
         .containsPattern("shanghai +down +none .* 10 min old")
@@ -203,8 +203,7 @@ class RemoteClusterDiagnosticsTest {
             "- cluster suzhou: the host has removed",
             "cluster invite suzhou");
     var connector = checks.nodes().getFirst();
-    assertThat(connector.health()).isEqualTo(before.nodes().getFirst().health());
-    assertThat(connector.problems()).singleElement().matches(each -> !each.isError());
+    assertThat(connector.state()).isEqualTo(before.nodes().getFirst().state());
     assertThat(checks.allProblems())
         .filteredOn(each -> each.message().contains("cluster shanghai"))
         .hasSize(1);

@@ -56,7 +56,7 @@ class MetricsServerTest {
   void collectsMetricsOnDemandAndCachesThem() throws IOException, InterruptedException {
     assertThat(collections).hasValue(0);
     for (int i = 0; i < 2; i++) {
-      var response = get("/metrics?name[]=selvedge_health");
+      var response = get("/metrics?name[]=selvedge_ready");
       assertThat(response.statusCode()).isEqualTo(200);
       assertThat(response.headers().firstValue("Content-Type"))
           .hasValue("text/plain; version=0.0.4; charset=utf-8");
@@ -84,8 +84,7 @@ class MetricsServerTest {
             PathQuality.UNKNOWN));
     statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
     assertThat(get("/readyz").statusCode()).isEqualTo(503);
-    assertThat(get("/readyz").body())
-        .isEqualTo("down\nipsec: its daemon does not start\non 1 of 1 tunnels, no route\n");
+    assertThat(get("/readyz").body()).isEqualTo("down\nipsec: its daemon does not start\n");
   }
 
   @Test
@@ -93,7 +92,7 @@ class MetricsServerTest {
     for (int i = 0; i < 1_000; i++) {
       statusRegistry.problems().set("part" + i, Problem.error("why"));
     }
-    assertThat(get("/readyz").body()).endsWith("\nand 981 more\n").hasLineCount(22);
+    assertThat(get("/readyz").body()).endsWith("\nand 980 more\n").hasLineCount(22);
   }
 
   @Test

@@ -18,18 +18,19 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.HeapUsage;
-import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
 import io.selvedge.node.status.UplinkInterfaceState;
+import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.MeteredUplinkBudget;
 import io.selvedge.paths.PathHealth;
@@ -138,8 +139,10 @@ class NodeMetricsTest {
   void valuesReflectNodeState() throws IOException {
     populateStatus();
     var scraped = scrape(new FakeDrops());
-    assertThat(scraped.family(Metric.HEALTH).value("health=\"degraded\"")).isOne();
-    assertThat(scraped.family(Metric.HEALTH).value("health=\"healthy\"")).isZero();
+    assertThat(scraped.family(Metric.NODE_UNHEALTHY).samples())
+        .containsOnlyKeys("peer=\"node1\",health=\"offline\"");
+    assertThat(scraped.family(Metric.PROBLEM).samples())
+        .containsOnlyKeys("code=\"site-offline\",subject=\"sites/shop\",severity=\"error\"");
     assertThat(scraped.family(Metric.POLICY_DENIED_PACKETS_TOTAL).value("reason=\"ingress\""))
         .isEqualTo(4);
     assertThat(scraped.family(Metric.TUNNELS).value("state=\"up\"")).isEqualTo(TUNNELS - 1);
@@ -184,7 +187,7 @@ class NodeMetricsTest {
     assertThat(scraped.families()).hasSize(Metric.values().length);
     assertThat(scraped.family(Metric.FILTER_DROPPED_PACKETS_TOTAL).samples()).isEmpty();
     assertThat(scraped.family(Metric.CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS).samples()).isEmpty();
-    assertThat(scraped.family(Metric.HEALTH).value("health=\"unknown\"")).isOne();
+    assertThat(scraped.family(Metric.READY).value("")).isZero();
   }
 
   @Test
@@ -199,7 +202,13 @@ class NodeMetricsTest {
    * one tunnel that is down.
    */
   private void populateStatus() throws IOException {
-    statusRegistry.setOfflineEdges(() -> new OfflineEdges(Map.of("node1", ISSUED), Set.of()));
+    statusRegistry.publish(
+        new ObservedFabric()
+            .add("node0", "node0", Trait.CONNECTOR)
+            .add("node1", "shop", Trait.EDGE, "node0")
+            .switchOff("node1")
+            .health()
+            .summary());
     statusRegistry.publish(new HeapUsage(40 << 20, 160 << 20));
     statusRegistry.setPodAddresses(2, 250);
     statusRegistry.setIntentSource(() -> Optional.of(new StaleIntentReasons(2, false)));

@@ -37,7 +37,9 @@ class LocalNodeHealthTest {
   void isIsolatedOnlyIfNoOtherSiteIsReachable() {
     assertThat(evaluate(1, NO_REPLY, "node0").health()).isEqualTo(PathHealth.HEALTHY);
     pathType = PeerPath.PathType.LAN;
-    assertThat(evaluate(1, NO_REPLY, "node0").reason()).isEqualTo(LocalNodeHealth.Reason.ISOLATED);
+    assertThat(evaluate(1, NO_REPLY, "node0").problems())
+        .map(Problem::code)
+        .containsExactly("isolated");
   }
 
   @Test
@@ -48,7 +50,7 @@ class LocalNodeHealthTest {
             new PeerHealth.Fault(PeerHealth.FailureStage.FIREWALL, Problem.error("dropped")),
             "node2");
     assertThat(own.health()).isEqualTo(PathHealth.DEGRADED);
-    assertThat(own.problems()).map(Problem::toString).containsExactly("on 1 of 3 tunnels, dropped");
+    assertThat(own.problems()).map(Problem::toString).containsExactly("firewall: dropped");
   }
 
   @Test
@@ -56,8 +58,9 @@ class LocalNodeHealthTest {
     assertThat(evaluate(0, IKE_DROPPED, "node1").health()).isEqualTo(PathHealth.HEALTHY);
     assertThat(evaluate(0, IKE_DROPPED, "node1", "node2", "node3").health())
         .isEqualTo(PathHealth.DOWN);
-    assertThat(evaluate(1, IKE_DROPPED, "node0").reason())
-        .isEqualTo(LocalNodeHealth.Reason.BLOCKED);
+    assertThat(evaluate(1, IKE_DROPPED, "node0").problems())
+        .map(Problem::code)
+        .containsExactly("firewall");
   }
 
   @Test
@@ -76,8 +79,9 @@ class LocalNodeHealthTest {
     status.problems().set("edges", Problem.error("pods cannot reach edges"));
     assertThat(evaluate(1, NO_REPLY).health()).isEqualTo(PathHealth.HEALTHY);
     var own = evaluate(1, NO_REPLY, "node0", "node2", "node3");
-    assertThat(own.reason()).isEqualTo(LocalNodeHealth.Reason.ISOLATED);
-    assertThat(own.summary()).endsWith("pods cannot reach edges");
+    assertThat(own.problems())
+        .map(Problem::message)
+        .containsExactly("isolated: no connector is reachable: pods cannot reach edges");
   }
 
   @Test

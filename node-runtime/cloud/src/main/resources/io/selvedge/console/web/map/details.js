@@ -49,7 +49,7 @@ export function FabricDetails({ overview: { nodes, tunnels, problems, problemCou
     note=${problemCount > 0 && html`<a href=${linkTo(['problems'])}>Show fixes</a>`}>
     <ul class="rows stacked">${problems.slice(0, MAX_PROBLEMS).map((problem) => html`<li key=${problem.id}>
       <a href=${linkOf(problem)}>${problem.title}</a>
-      <p class="muted" title=${problem.detail}>${problem.detail}</p>
+      <p class="muted" title=${problem.remedy}>${problem.remedy}</p>
       <span>
         <${Status} state=${problem.severity} /> <${Age} time=${problem.since ?? problem.observed} lasting=${Boolean(problem.since)} />
       </span>

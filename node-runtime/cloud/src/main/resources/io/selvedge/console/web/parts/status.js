@@ -24,7 +24,7 @@ const ICONS = {
 const STATES_BY_TONE = {
   good: 'healthy online direct ok allowed chosen included NOERROR',
   warning: 'degraded warning partial fallback flapping draining unenforced unconfirmed stale',
-  bad: 'down lost failed critical error denied closed unready not-allowed SERVFAIL NXDOMAIN REFUSED',
+  bad: 'down lost failed error denied closed unready not-allowed SERVFAIL NXDOMAIN REFUSED',
   unknown: 'unknown',
   relay: 'relayed',
   partition: 'offline',

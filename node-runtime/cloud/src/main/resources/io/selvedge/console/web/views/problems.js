@@ -20,7 +20,10 @@ export function ProblemList({ problems }) {
       <div class="severity"><${Status} state=${problem.severity} /><${Age} time=${problem.since} lasting /></div>
       <div class="body">
         <h3>${problem.title}</h3>
-        ${problem.detail && html`<p><${Prose} text=${problem.detail.replace(/(?<![.!?])$/, '.')} /></p>`}
+        ${problem.details.length > 0 && html`<details>
+          <summary>Details${problem.affectedTunnels > 0 && ` (${plural(problem.affectedTunnels, 'affected tunnel')})`}</summary>
+          ${problem.details.map((line) => html`<p><${Prose} text=${line} /></p>`)}
+        </details>`}
         <${Remedy} text=${problem.remedy} command=${problem.command} />
         <div class="links">
           ${node && !peer && html`<a href=${linkTo(['nodes', node])}>Open the node</a>`}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.site.SiteCommand;
+import io.selvedge.api.EvaluatedStatus;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Shows which outages the history would record, for tests in other packages. */
+public final class RecordedOutagesView {
+  private RecordedOutagesView() {}
+
+  /** Returns the edges that are recorded as offline if a status lasts for a minute. */
+  public static List<String> offlineEdges(EvaluatedStatus evaluated) {
+    var lost = new HashMap<String, Instant>();
+    var now = evaluated.status().at();
+    var _ = HealthMonitor.outageChanges(evaluated, Map.of(), lost, now);
+    return HealthMonitor.outageChanges(evaluated, Map.of(), lost, now.plusSeconds(60)).stream()
+        .flatMap(change -> ((SiteCommand.Observe) change.command()).nodes().stream())
+        .toList();
+  }
+}

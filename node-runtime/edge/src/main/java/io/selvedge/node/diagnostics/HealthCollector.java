@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.NodeConfigDigest;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
+import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.NodeObservation.Source;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.paths.PathHealth;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the inputs of {@link HealthModel} for the present: the audit log's observations, and the
+ * replies to queries, which are newer and more detailed. Thread-safe.
+ */
+final class HealthCollector {
+
+  /** The most edges that one health check queries. Each needs four TLS connections. */
+  static final int MAX_QUERIED_EDGES = 256;
+
+  /** The time for which a reply is valid although the audit log does not confirm it. */
+  private static final long UNCONFIRMED_REPLY_MILLIS = 30_000;
+
+  /** The time for which a reply is valid. The periodic checks are more frequent. */
+  private static final long REPLY_MILLIS = 900_000;
+
+  private final StatusRegistry status;
+  private final RemoteNodeClient remoteNodes;
+  private final Supplier<List<Problem>> rejections;
+  private final Supplier<Map<String, Boolean>> kubelets;
+  private final Map<String, Reply> replies = new ConcurrentHashMap<>();
+  private volatile HealthInputs recorded = HealthInputs.NONE;
+
+  /** A reply, with what the audit log had for its node at that time. */
+  private record Reply(NodeObservation observed, @Nullable NodeObservation recorded, long millis) {
+
+    boolean isValid() {
+      boolean confirmed =
+          recorded != null
+              && observed.current()
+              && observed.health() == recorded.health()
+              && observed.tunnels().equals(recorded.tunnels());
+      return MonotonicClock.nowMillis() - millis
+          < (confirmed || hasFailed() ? REPLY_MILLIS : UNCONFIRMED_REPLY_MILLIS);
+    }
+
+    boolean hasFailed() {
+      return observed.source() == Source.NO_RESPONSE;
+    }
+  }
+
+  HealthCollector(
+      StatusRegistry status,
+      RemoteNodeClient remoteNodes,
+      Supplier<List<Problem>> rejections,
+      Supplier<Map<String, Boolean>> kubelets) {
+    this.status = status;
+    this.remoteNodes = remoteNodes;
+    this.rejections = rejections;
+    this.kubelets = kubelets;
+  }
+
+  /** Evaluates the audit log's observations. Only a refresh queries other nodes. */
+  FabricHealth evaluate(ViewAndPlan state, DiagnosticsRequest.Health request) {
+    var inputs = request.recorded();
+    if (request.time() == DiagnosticsRequest.Health.Time.PAST) {
+      return HealthModel.evaluate(inputs.withLabels(status.intent()));
+    }
+    if (!inputs.nodes().isEmpty()) {
+      recorded = inputs;
+      replies
+          .entrySet()
+          .removeIf(each ->
+              !Objects.equals(
+                  each.getValue().recorded(), inputs.observations().get(each.getKey())));
+    }
+    if (request.time() == DiagnosticsRequest.Health.Time.PRESENT) {
+      return evaluate(state, Map.of());
+    }
+    var health = query(state, new QueryDeadline(null), this::needsRefresh);
+    status.publish(health.summary());
+    return health;
+  }
+
+  /** An edge is queried once for the fix of a recorded fault, and again after a failed query. */
+  private boolean needsRefresh(NodeGrant node) {
+    var reply = replies.get(node.name());
+    return node.isConnectorOrAuthority() || (reply == null ? hasFault(node) : reply.hasFailed());
+  }
+
+  private boolean hasFault(NodeGrant node) {
+    var observed = recorded.observations().get(node.name());
+    return observed != null
+        && observed.health() != PathHealth.HEALTHY
+        && !status.fabricHealth().isOffline(node.name());
+  }
+
+  /** Queries all nodes. A large fabric queries only the named edges, and those with a fault. */
+  FabricHealth check(ViewAndPlan state, QueryDeadline deadline, Set<String> named) {
+    var view = state.view();
+    boolean large = view.grants().size() - view.cloudGrants().size() > MAX_QUERIED_EDGES;
+    var faulty =
+        view.nodeGrants()
+            .filter(this::hasFault)
+            .limit(MAX_QUERIED_EDGES)
+            .collect(Collectors.toSet());
+    return query(
+        state,
+        deadline,
+        node -> !large || !node.isEdge() || named.contains(node.name()) || faulty.contains(node));
+  }
+
+  private FabricHealth query(
+      ViewAndPlan state, QueryDeadline deadline, Predicate<NodeGrant> selected) {
+    var before = recorded.observations();
+    var queried =
+        DiagnosticsService.visibleNodes(state).stream()
+            .filter(node -> !node.equals(state.self()))
+            .filter(node -> selected.test(DiagnosticsService.grant(state, node)))
+            .toList();
+    var answers = new HashMap<String, NodeObservation>();
+    remoteNodes
+        .queryAll(state, queried, deadline, node -> query(state, node))
+        .forEach(each -> answers.put(each.getKey(), each.getValue()));
+    deadline
+        .pending()
+        .forEach(name -> answers.put(name, NodeObservation.noResponse("has not responded yet")));
+    answers.replaceAll((name, answer) -> answer.completedWith(before.get(name)));
+
+    var health = evaluate(state, answers);
+    for (var node : health.nodes()) {
+      var answer = answers.get(node.node());
+      if (answer == null) {
+        continue;
+      }
+      var kept = answer.source() == Source.QUERY ? answer.from(Source.RECORD) : answer;
+      // The failed query of an offline node must not hide its return.
+      boolean isReachable = node.responded() || node.state() == NodeHealth.State.UNKNOWN;
+      replies.compute(
+          node.node(),
+          (name, _) ->
+              isReachable ? new Reply(kept, before.get(name), MonotonicClock.nowMillis()) : null);
+    }
+    return health;
+  }
+
+  private CompletionStage<Map.Entry<String, NodeObservation>> query(
+      ViewAndPlan state, Subject node) {
+    var request = new PeerRequest.Check(NodeConfigDigest.of(state.view(), node));
+    return remoteNodes
+        .query(
+            state,
+            node,
+            request,
+            NodeObservation.class,
+            reply -> reply.from(Source.QUERY),
+            NodeObservation::noResponse)
+        .thenApply(reply -> Map.entry(DiagnosticsService.name(state, node), reply));
+  }
+
+  private FabricHealth evaluate(ViewAndPlan state, Map<String, NodeObservation> answers) {
+    var known = recorded;
+    var view = state.view();
+    var observations = new HashMap<>(known.observations());
+    replies.forEach((name, reply) -> {
+      if (reply.isValid()) {
+        observations.put(name, reply.observed());
+      }
+    });
+    observations.putAll(answers);
+    observations.put(
+        DiagnosticsService.name(state, state.self()),
+        NodeObservation.local(status, state, NodeConfigDigest.of(view, state.self())));
+
+    var clusters = RemoteClusterReport.ofFabric(status);
+    var problems = new ArrayList<Problem>();
+    clusters.forEach(cluster -> cluster.toProblem().ifPresent(problems::add));
+    problems.addAll(PolicyEnforcementGaps.of(status, view, observations));
+    var rejected = rejections.get();
+    var inputs =
+        new HealthInputs(nodes(state, rejected), observations, known.outages(), problems, rejected);
+
+    var communities = new LinkedHashMap<String, List<String>>();
+    for (var name : view.communities().keySet()) {
+      var members =
+          view.members(name).stream().flatMap(node -> Stream.ofNullable(view.nodeGrant(node)));
+      communities.put(name, members.map(NodeGrant::name).toList());
+    }
+    return HealthModel.evaluate(inputs.withLabels(status.intent())).with(clusters, communities);
+  }
+
+  /** Returns the nodes that have joined, and the declared nodes that should join. */
+  private List<HealthInputs.Node> nodes(ViewAndPlan state, List<Problem> rejected) {
+    var reachable = kubelets.get();
+    var nodes = new TreeMap<String, HealthInputs.Node>();
+    for (var subject : DiagnosticsService.visibleNodes(state)) {
+      var grant = DiagnosticsService.grant(state, subject);
+      nodes.put(
+          grant.name(), HealthInputs.Node.of(grant.name(), grant.site(), Texts.of(grant.roles())));
+    }
+    var intent = status.intent();
+    var awaited =
+        rejected.stream()
+            .filter(each -> each.code().equals(FabricProblem.NOT_JOINED))
+            .map(Problem::subject)
+            .collect(Collectors.toSet());
+    for (var declared : intent == null ? List.<Intent.NodeIntent>of() : intent.nodes().values()) {
+      var name = declared.name();
+      var node = HealthInputs.Node.of(name, declared.site(), Texts.of(declared.roles()));
+      boolean needsAgent =
+          reachable.containsKey(name) && (node.is(Trait.EDGE) || node.is(Trait.CONNECTOR));
+      if (needsAgent || awaited.contains("nodes/" + name)) {
+        nodes.putIfAbsent(name, node.with(Trait.NOT_JOINED, true));
+      }
+    }
+    reachable.forEach((name, isReachable) ->
+        nodes.computeIfPresent(
+            name,
+            (_, node) ->
+                node.with(
+                    isReachable ? Trait.KUBELET_REACHABLE : Trait.KUBELET_UNREACHABLE, true)));
+    return List.copyOf(nodes.values());
+  }
+}
