@@ -4,6 +4,7 @@ package io.selvedge.model;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ public record Problem(
     String fix,
     List<String> details)
     implements Comparable<Problem> {
+  /** The end of a message that describes only a symptom. */
+  public static final String UNKNOWN_CAUSE = "; the cause is unknown";
+
   private static final Comparator<Problem> ORDER =
       Comparator.comparing(Problem::toString)
           .thenComparing(Problem::subject)
@@ -39,7 +43,7 @@ public record Problem(
   }
 
   public Problem {
-    details = List.copyOf(details);
+    details = List.copyOf(Objects.requireNonNullElse(details, List.of())); // JSON may omit it.
   }
 
   public Problem(String code, Severity severity, String subject, String message, String fix) {
@@ -54,6 +58,11 @@ public record Problem(
   /** Creates an error for which no fix is known. */
   public static Problem error(String message) {
     return error(message, "");
+  }
+
+  /** Creates an error for a symptom whose cause is unknown, so that no fix is known either. */
+  public static Problem symptom(String message) {
+    return error(message + UNKNOWN_CAUSE);
   }
 
   /** Creates a warning to which the caller adds the code and the subject. */

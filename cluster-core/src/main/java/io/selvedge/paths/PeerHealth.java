@@ -31,7 +31,7 @@ public record PeerHealth(
   public record Fault(FailureStage step, Problem problem, boolean own) {
     /** The fault reported for a missing tunnel until the diagnosis has found the cause. */
     public static final Fault DIAGNOSING =
-        new Fault(FailureStage.TUNNEL, "no tunnel is established; diagnosing the cause", "");
+        new Fault(FailureStage.TUNNEL, Problem.symptom("no tunnel is established yet"));
 
     /** The explanation for a spare that does not respond. */
     public static final Fault IDLE_SPARE =

@@ -3,6 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Problem;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.time.Instant;
@@ -189,6 +190,7 @@ public final class HealthDebouncer {
     return new HealthChange(
         observation.level(),
         Math.max(1, now - since),
-        Objects.requireNonNullElse(observation.cause(), "the cause has not been diagnosed"));
+        Objects.requireNonNullElse(
+            observation.cause(), "no reply arrives" + Problem.UNKNOWN_CAUSE));
   }
 }

@@ -66,7 +66,7 @@ class HealthDebouncerTest {
     observe(UNDIAGNOSED, 6);
     assertThat(observe(HEALTHY, 9))
         .containsExactly(
-            "20 down the cause has not been diagnosed", "26 healthy recovered after 6 s");
+            "20 down no reply arrives; the cause is unknown", "26 healthy recovered after 6 s");
   }
 
   @Test

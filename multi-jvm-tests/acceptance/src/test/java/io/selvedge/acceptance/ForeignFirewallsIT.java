@@ -152,7 +152,7 @@ class ForeignFirewallsIT extends HostileHost {
     try (var pinger = fabric.ping("edge1", "cloud1")) {
       try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
         assertFault("cloud1", "edge1", "(iptables) blocks tunnels");
-        assertFault("edge1", "cloud1", "are blocked");
+        assertFault("edge1", "cloud1", "no response from");
       }
       LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
     }

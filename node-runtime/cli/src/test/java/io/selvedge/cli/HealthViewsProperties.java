@@ -156,7 +156,7 @@ class HealthViewsProperties {
       if (switchedOff.contains(other)) {
         return;
       }
-      var symptom = Problem.error("no reply arrives" + HealthModel.UNKNOWN_CAUSE);
+      var symptom = Problem.symptom("no reply arrives");
       for (var ends : List.of(List.of(one, other), List.of(other, one))) {
         int from = ends.getFirst();
         int to = ends.getLast();

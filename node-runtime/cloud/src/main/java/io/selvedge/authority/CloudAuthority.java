@@ -80,7 +80,7 @@ public final class CloudAuthority implements NodeAuthority {
   private final AkkaClusterComponent component;
   private final AuditApi audit;
   private final ConsoleServer console;
-  
+
   private final @Nullable IntentController controller;
   private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
 
@@ -98,7 +98,7 @@ public final class CloudAuthority implements NodeAuthority {
     this.component = component;
     this.audit = audit;
     this.console = console;
-    
+
     this.controller = controller;
   }
 
@@ -225,8 +225,7 @@ public final class CloudAuthority implements NodeAuthority {
                   () -> controller == null ? null : controller.intent(),
                   InstantSource.system()),
               ConsoleServer.DEFAULT_PORT);
-      var authority =
-          new CloudAuthority(journal, entities, component, audit, console, controller);
+      var authority = new CloudAuthority(journal, entities, component, audit, console, controller);
       if (controller != null) {
         authority.runInBackground(
             "health",

@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.EnumNames;
 import io.selvedge.plan.FilterResource;
@@ -18,8 +19,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects pod traffic and signs of packet loss with nftables quotas. The kernel sends a
@@ -64,8 +63,6 @@ public enum NftQuotaTrafficAlarm {
 
   private static final String END_TO_END_IKE =
       "udp dport %d @th,64,32 0".formatted(HostNetworkSettings.END_TO_END_PORT);
-
-  private static final Logger LOG = LoggerFactory.getLogger(NftQuotaTrafficAlarm.class);
 
   /**
    * The timers of an alarm.
@@ -209,6 +206,7 @@ public enum NftQuotaTrafficAlarm {
 
   /** A quota alarm that has been armed on a host. Thread-safe. */
   public final class ArmedAlarm {
+    private final FailureReporter failure = new FailureReporter("traffic-alarm", "");
     private final CommandRunner commands;
     private final Supplier<@Nullable Plan> plan;
     private final Timing timing;
@@ -315,12 +313,10 @@ public enum NftQuotaTrafficAlarm {
         if (!fired) {
           nftables.resetQuota(NftTableName.MONITOR, quota());
         }
+        failure.clear();
         return true;
       } catch (IOException failed) {
-        LOG.atInfo().log(
-            "failed to install the optional nftables rules of the alarm '{}', will retry: {}",
-            quota(),
-            failed.getMessage());
+        failure.retrying("failed to install the nftables rules of the alarm " + quota(), failed);
         return false;
       }
     }

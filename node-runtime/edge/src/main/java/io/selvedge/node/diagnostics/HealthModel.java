@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
 import static io.selvedge.node.diagnostics.HealthInputs.Trait.CONNECTOR;
 import static io.selvedge.node.diagnostics.HealthInputs.Trait.EDGE;
 
@@ -43,9 +44,6 @@ import org.jspecify.annotations.Nullable;
  * itself.
  */
 public final class HealthModel {
-
-  /** The end of a message that describes only a symptom. */
-  public static final String UNKNOWN_CAUSE = "; the cause is unknown";
 
   private static final int MAX_LISTED_NODES = 3;
   private static final int MAX_DETAILS = 12;
@@ -407,7 +405,7 @@ public final class HealthModel {
             .filter(each -> peers.size() == 1 || !each.message().endsWith(UNKNOWN_CAUSE));
     return evidence
         .map(each -> each.withPrefix(subject + ": "))
-        .orElse(Problem.error(subject + UNKNOWN_CAUSE))
+        .orElse(Problem.symptom(subject))
         .withDefaultFix(whyNot(node, peer))
         .withSeverity(Problem.Severity.ERROR)
         .withCode(NodeObservation.TUNNEL)

@@ -51,11 +51,7 @@ record HealthEvaluator(
   private static final double MAX_LOSS = 0.8;
 
   private static final Fault NO_TUNNEL =
-      new Fault(
-          FailureStage.TUNNEL,
-          "no tunnel is established",
-          "check that the peer is running and that UDP ports 500 and 4500 (or the port of its"
-              + " public address) are open between the two nodes");
+      new Fault(FailureStage.TUNNEL, Problem.symptom("no tunnel is established"));
   private static final Fault NO_DIRECT_PATH =
       new Fault(
           FailureStage.RELAYED,

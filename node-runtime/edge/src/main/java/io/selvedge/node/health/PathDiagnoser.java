@@ -66,9 +66,6 @@ final class PathDiagnoser {
       "allow UDP port %d on the interfaces ipsec* in the firewalls of both hosts"
           .formatted(HostNetworkSettings.END_TO_END_PORT);
 
-  private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
-  private static final String ASK_PEER = "run selvedge doctor on a cloud node or on the peer";
-
   private final CommandRunner host;
   private final NftPacketTracer trace;
   private final FirewallDropLog drops;
@@ -333,23 +330,19 @@ final class PathDiagnoser {
       if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
         return new Fault(
             FailureStage.REMOTE,
-            "the cloud's own CNI routes packets to the peer through %s, but no reply arrives"
-                .formatted(out.device()),
-            "check that the peer's host is up and that the CNI works on both hosts");
+            Problem.symptom("no reply arrives through the cloud's CNI device " + out.device()));
       }
       if (out.device() != null && !evidence.tunnels().contains(out.device())) {
         return new Fault(
             FailureStage.ROUTE,
-            "packets to the peer are routed to %s instead of a tunnel, by a route or rule that Selvedge does not manage"
+            "another program's route or rule sends pod traffic to %s instead of a tunnel"
                 .formatted(out.device()),
             "run 'ip rule' and 'ip route get %s' to find it".formatted(probeTarget.target()));
       }
       if (problem.unreachable().peer().relayed().endToEnd() != null
           && HostNetworkSettings.RELAY_DEVICE.equals(out.device())) {
         return new Fault(
-            FailureStage.REMOTE,
-            "the peer does not respond through the relay, so no end-to-end tunnel is established",
-            "check that the peer is running, and " + ALLOW_END_TO_END);
+            FailureStage.REMOTE, Problem.symptom("the peer does not respond through the relay"));
       }
       if (!out.left() || out.dropped() != null) {
         return localFault(out, "to the peer", outbound);
@@ -366,9 +359,7 @@ final class PathDiagnoser {
 
   static Fault protocolFault(Kind lost) {
     return new Fault(
-        FailureStage.REMOTE,
-        "the peer responds to ping but not to %s".formatted(lost),
-        "check the firewall and run selvedge doctor on a cloud node or on the peer");
+        FailureStage.REMOTE, Problem.symptom("the peer responds to ping but not to " + lost));
   }
 
   /**
@@ -393,22 +384,14 @@ final class PathDiagnoser {
       }
     }
     return switch (problem.kind()) {
-      case TUNNEL ->
-          new Fault(
-              FailureStage.TUNNEL,
-              describeIkeStatus(problem, evidence).withPrefix("no tunnel is established: "));
+      case TUNNEL -> new Fault(FailureStage.TUNNEL, describeIkeStatus(problem, evidence));
       // If the peer initiates the tunnel and this host drops none of its packets, the cause
       // is not visible from here.
       case DIRECT_PATH ->
           problem.ikeAddresses().isEmpty()
               ? null
               : new Fault(FailureStage.TUNNEL, describeDirectFailure(problem, evidence));
-      case PING ->
-          new Fault(
-              FailureStage.REMOTE,
-              problem.ikeAddresses().isEmpty()
-                  ? Problem.error(NO_REPLY, ASK_PEER)
-                  : describeIkeStatus(problem, evidence).withPrefix(NO_REPLY + ": "));
+      case PING -> new Fault(FailureStage.REMOTE, describeIkeStatus(problem, evidence));
       case TCP, UDP -> protocolFault(problem.kind());
     };
   }
@@ -428,14 +411,13 @@ final class PathDiagnoser {
 
   private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
     if (problem.ikeAddresses().isEmpty()) {
-      return Problem.error(
-          "no packets have arrived from the peer; it is down or cannot reach this host");
+      return Problem.symptom("no reply arrives");
     }
     var addresses = Texts.join(", ", problem.ikeAddresses());
     boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
     boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
     if (ikePortOpen && natPortOpen) {
-      return Problem.error("the IKE daemon at %s responds".formatted(addresses), ASK_PEER);
+      return Problem.symptom("no reply arrives, although IKE at %s responds".formatted(addresses));
     }
     return ikePortOpen || natPortOpen
         ? Problem.error(
@@ -445,12 +427,8 @@ final class PathDiagnoser {
                     addresses,
                     ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT),
             "allow both ports")
-        : Problem.error(
-            "no response from %s; the peer is down, or %s %s blocked"
-                .formatted(
-                    addresses,
-                    problem.describePorts(),
-                    problem.ports().size() == 1 ? "is" : "are"));
+        : Problem.symptom(
+            "no response from %s on %s".formatted(addresses, problem.describePorts()));
   }
 
   private static boolean isOpen(PeerDetails problem, Evidence evidence, int port) {
@@ -479,7 +457,7 @@ final class PathDiagnoser {
 
     return new Fault(
         FailureStage.ROUTE,
-        "this host does not forward packets %s".formatted(direction),
+        "this host does not forward packets " + direction + Problem.UNKNOWN_CAUSE,
         "check 'ip rule', '%s', 'ip xfrm policy' and the forwarding and rp_filter sysctls of its interfaces"
             .formatted(flow.routeGet(trail.inputDevice())));
   }

@@ -4,7 +4,6 @@ package io.selvedge.node.status;
 
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthModel;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -43,7 +42,7 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
   /** The codes of the faults that can break tunnels. */
   private static final Pattern STOPS_TRAFFIC =
       Pattern.compile(
-          "firewall|route|node|routes|paths|filter|plan|ipsec.*|cni|conntrack|records|gossip"
+          "firewall|route|node|routes|host-routes|paths|filter|plan|ipsec.*|cni|conntrack|records|gossip"
               + "|underlay|address|grant|uplinks|threads|tcp-encap");
 
   public LocalNodeHealth {
@@ -110,9 +109,7 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
           List.of(
               error(
                   ISOLATED,
-                  cause == null
-                      ? Problem.error(message + HealthModel.UNKNOWN_CAUSE)
-                      : cause.withPrefix(message + ": "))));
+                  cause == null ? Problem.symptom(message) : cause.withPrefix(message + ": "))));
     }
     return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
         ? starting("there are no probe results yet")
