@@ -39,6 +39,9 @@ final class HealthCollector {
   /** The most edges that one health check queries. Each needs four TLS connections. */
   static final int MAX_QUERIED_EDGES = 256;
 
+  /** The time that a node waits at least before it reports a change. */
+  private static final long MIN_REPORT_DELAY_MILLIS = 3_000;
+
   /** The time for which a reply is valid although the audit log does not confirm it. */
   private static final long UNCONFIRMED_REPLY_MILLIS = 30_000;
 
@@ -65,6 +68,14 @@ final class HealthCollector {
           < (confirmed || hasFailed() ? REPLY_MILLIS : UNCONFIRMED_REPLY_MILLIS);
     }
 
+    /** Returns null if the audit log has something newer than this reply. */
+    @Nullable Reply after(@Nullable NodeObservation latest) {
+      boolean isNewest =
+          Objects.equals(latest, recorded)
+              || MonotonicClock.nowMillis() - millis < MIN_REPORT_DELAY_MILLIS;
+      return isNewest ? new Reply(observed, latest, millis) : null;
+    }
+
     boolean hasFailed() {
       return observed.source() == Source.NO_RESPONSE;
     }
@@ -89,11 +100,9 @@ final class HealthCollector {
     }
     if (!inputs.nodes().isEmpty()) {
       recorded = inputs;
-      replies
-          .entrySet()
-          .removeIf(each ->
-              !Objects.equals(
-                  each.getValue().recorded(), inputs.observations().get(each.getKey())));
+      for (var name : replies.keySet()) {
+        replies.computeIfPresent(name, (_, reply) -> reply.after(inputs.observations().get(name)));
+      }
     }
     if (request.time() == DiagnosticsRequest.Health.Time.PRESENT) {
       return evaluate(state, Map.of());
