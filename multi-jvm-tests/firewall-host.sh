@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Usage: firewall-host.sh NAMESPACE_FILE
 # Provides Debian's ufw and firewalld to one network namespace, with private files and a private D-Bus.
+# There, the command start-firewalld returns when firewalld has loaded its rules.
 # It prints "ready", and ends when its input is closed. To run a command, enter the namespaces of its child.
 # The packages are only unpacked, because installing firewalld would enable it on this host.
 set -euo pipefail
@@ -31,5 +32,10 @@ for directory in usr etc; do
   mount -t overlay none -o "lowerdir=/$directory,upperdir=/run/$directory/upper,workdir=/run/$directory/work" "/$directory"
 done
 dbus-daemon --session --address=unix:path=/run/dbus/system_bus_socket --fork
+cat >/usr/sbin/start-firewalld <<'END'
+#!/bin/sh
+firewalld && timeout 60 sh -c 'until firewall-cmd --state; do sleep 0.2; done'
+END
+chmod +x /usr/sbin/start-firewalld
 echo ready
 cat >/dev/null

@@ -38,8 +38,8 @@ class FirewallFixesIT {
       delimiter = '|',
       textBlock =
 """
-edge4  | firewalld              | firewalld && firewall-cmd --state                                 | firewall-cmd --reload
-cloud1 | firewalld              | firewalld && firewall-cmd --state                                 | firewall-cmd --reload
+edge4  | firewalld              | start-firewalld                                                   | firewall-cmd --reload
+cloud1 | firewalld              | start-firewalld                                                   | firewall-cmd --reload
 edge4  | ufw                    | ufw --force enable                                                | ufw reload
 edge4  | iptables               | iptables -P INPUT DROP; iptables -P FORWARD DROP                  | true
 edge4  | iptables-legacy        | iptables-legacy -P INPUT DROP; iptables-legacy -P FORWARD DROP    | true

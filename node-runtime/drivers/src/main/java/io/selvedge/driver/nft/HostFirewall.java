@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Hook;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,7 +85,7 @@ public final class HostFirewall {
     }
     boolean legacy = LegacyIptables.isTable(drop.table());
     var listing = legacy ? LegacyIptables.rules(host, false) : nftChains;
-    if (listing.contains("INPUT_ZONES")) {
+    if (listing.contains("INPUT_direct")) {
       return FIREWALLD;
     }
     // The rules of ufw come too late for packets that another program's rule drops.
@@ -111,8 +112,10 @@ public final class HostFirewall {
    * Returns one shell command that adds rules to the firewall that has all the given drops. It
    * covers the other filtering chains of that firewall too, because blocked tunnels hide the drops
    * of the traffic inside them.
+   *
+   * @param closed prefixes to which Selvedge's own packet filter admits nothing from outside
    */
-  public String allowCommand(List<BlockedTraffic> blocked, List<AllowRule> rules)
+  public String allowCommand(List<BlockedTraffic> blocked, List<AllowRule> rules, Set<Cidr> closed)
       throws IOException {
     var first = blocked.getFirst().drop();
     var name = nameOf(first);
@@ -152,7 +155,7 @@ public final class HostFirewall {
       }
     }
     if (name.equals(FIREWALLD)) {
-      return firewalld(options);
+      return firewalld(options, closed);
     }
     return tool.startsWith(IPTABLES)
         ? String.join(" && ", commands)
@@ -189,9 +192,25 @@ public final class HostFirewall {
         + (hook == Hook.OUTPUT ? "out " : "");
   }
 
-  /** Uses policies, because the zone {@code trusted} would open all of the host's ports to pods. */
-  private static String firewalld(Map<Hook, Set<String>> options) {
+  /**
+   * Uses policies, because the zone {@code trusted} would open all of the host's ports to pods.
+   *
+   * <p>firewalld 2 applies no policy between two interfaces that no zone lists, so the closed
+   * prefixes become sources of the default zone. That zone would then forward all of its packets to
+   * them, which a last rule of the policy prevents. This step fails if another zone has the prefix,
+   * and is then not needed.
+   */
+  private static String firewalld(Map<Hook, Set<String>> options, Set<Cidr> closed) {
     var command = new StringBuilder();
+    var forward = options.get(Hook.FORWARD);
+    if (forward != null) {
+      for (var cidr : closed) {
+        command.append("firewall-cmd -q --permanent --add-source=%s; ".formatted(cidr));
+        forward.add(
+            "--add-rich-rule='rule priority=1 family=ipv%d destination address=%s reject'"
+                .formatted(cidr.isV6() ? 6 : 4, cidr));
+      }
+    }
     options.forEach((hook, rules) ->
         command.append(
             "firewall-cmd -q --permanent --new-policy=%s; firewall-cmd --permanent --policy=%1$s --add-ingress-zone=%s && firewall-cmd --permanent --policy=%1$s --add-egress-zone=%s && firewall-cmd --permanent --policy=%1$s %s && "

@@ -67,8 +67,7 @@ final class FirewallAllowRules {
     var own = cidrs(plan, LocalPodCidr.class, LocalPodCidr::cidr);
     var remote = cidrs(plan, RemoteClusterCidr.class, RemoteClusterCidr::cidr);
     var fabric = cidrs(plan, FabricCidr.class, FabricCidr::cidr);
-    var pods = cidrs(plan, ClusterCidr.class, ClusterCidr::cidr);
-    pods.removeAll(remote);
+    var pods = clusterCidrs(plan);
     var neighbours = new TreeSet<>(pods);
     if (pods.stream().anyMatch(Cidr::isV6)) {
       neighbours.addAll(ON_LINK);
@@ -137,6 +136,21 @@ final class FirewallAllowRules {
       }
     }
     return rules;
+  }
+
+  /** Returns the prefixes whose packets only Selvedge forwards, and not another CNI plugin. */
+  static Set<Cidr> closedPrefixes(Plan plan, boolean edge) {
+    var closed = plan.cni().isEmpty() ? new TreeSet<Cidr>() : clusterCidrs(plan);
+    if (!edge) {
+      closed.addAll(cidrs(plan, FabricCidr.class, FabricCidr::cidr));
+    }
+    return closed;
+  }
+
+  private static Set<Cidr> clusterCidrs(Plan plan) {
+    var pods = cidrs(plan, ClusterCidr.class, ClusterCidr::cidr);
+    pods.removeAll(cidrs(plan, RemoteClusterCidr.class, RemoteClusterCidr::cidr));
+    return pods;
   }
 
   private static <T extends HostResource> Set<Cidr> cidrs(

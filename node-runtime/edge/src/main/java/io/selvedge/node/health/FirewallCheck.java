@@ -189,10 +189,11 @@ final class FirewallCheck implements HostCheck {
         .filter(kind -> !kind.checkName().isEmpty())
         .forEach(kind -> details.put(kind, howToAccept(kind)));
     var rules = FirewallAllowRules.of(plan, deps.settings(), deps.edge(), blocked);
+    var closed = FirewallAllowRules.closedPrefixes(plan, deps.edge());
     var problem =
         Problem.error(
                 "the host's firewall (%s) blocks %s".formatted(name, Texts.abbreviate(kinds, 4)),
-                "run: " + firewall.allowCommand(blocked, rules))
+                "run: " + firewall.allowCommand(blocked, rules, closed))
             .withDetails(details.values().toArray(String[]::new));
     return blockedTraffic.equals(Set.of(RequiredTraffic.TUNNELS)) && isConnected(plan)
         ? problem.withSeverity(Problem.Severity.WARNING)

@@ -178,8 +178,8 @@ class HostChecksNetnsIT {
       delimiter = '|',
       textBlock =
 """
-firewalld               | firewalld && firewall-cmd --state
-firewalld               | sed -i s/=nftables/=iptables/ /etc/firewalld/firewalld.conf && firewalld && firewall-cmd --state
+firewalld               | start-firewalld
+firewalld               | sed -i s/=nftables/=iptables/ /etc/firewalld/firewalld.conf && start-firewalld
 ufw                     | ufw --force enable
 iptables                | iptables -A FORWARD -j REJECT --reject-with icmp-host-prohibited; iptables -P INPUT DROP
 iptables-legacy         | iptables-legacy -P FORWARD DROP; iptables-legacy -P INPUT DROP
