@@ -3,7 +3,6 @@
 package io.selvedge.failure;
 
 import io.selvedge.model.Problem;
-import io.selvedge.model.TextTruncator;
 import io.selvedge.model.Texts;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class FailureReporter {
   private static final Logger LOG = LoggerFactory.getLogger(FailureReporter.class);
-  private static final int MAX_LENGTH = 200;
 
   /** The published problems, oldest first. Also the lock for all state. */
   private static final Map<FailureReporter, Problem> RAISED = new LinkedHashMap<>();
@@ -36,7 +34,7 @@ public final class FailureReporter {
   private static BiConsumer<String, @Nullable Problem> destination =
       (_, problem) -> {
         if (problem != null) {
-          LOG.warn("{}", problem);
+          LOG.warn("{}", problem.toFullText());
         }
       };
 
@@ -92,10 +90,10 @@ public final class FailureReporter {
   /** Reports a failure that is not retried, and so does not expire. */
   public void persists(String message, @Nullable Throwable cause) {
     var text = cause == null ? message : message + ": " + Texts.message(cause);
-    var problem = Problem.warning(TextTruncator.toLine(text, MAX_LENGTH), fix);
+    var problem = ProblemSummary.of(Problem.warning(text, fix));
     synchronized (RAISED) {
       failing = true;
-      RAISED.put(this, text.length() > MAX_LENGTH ? problem.withDetails(text) : problem);
+      RAISED.put(this, problem);
       publish();
     }
   }

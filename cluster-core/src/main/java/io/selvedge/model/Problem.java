@@ -143,6 +143,11 @@ public record Problem(
     return TextTruncator.toLine(toString().length() <= maxLength ? toString() : message, maxLength);
   }
 
+  /** Returns the message, the fix and the details, for a log. */
+  public String toFullText() {
+    return details.isEmpty() ? toString() : "%s (%s)".formatted(this, String.join("; ", details));
+  }
+
   @Override
   public int compareTo(Problem other) {
     return ORDER.compare(this, other);

@@ -50,6 +50,12 @@ public final class Texts {
     return text.substring(0, Math.min(text.length(), maxLength));
   }
 
+  /** Returns a value as one word of a shell command. */
+  public static String shellWord(Object value) {
+    var text = value.toString();
+    return text.matches("[\\w/.:=-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+
   /** Returns the message of an exception, or its type if it has no message. */
   public static String message(Throwable thrown) {
     return Objects.requireNonNullElse(thrown.getMessage(), thrown.toString());

@@ -93,11 +93,15 @@ record ApiServerEndpoints(
   private static Problem warning(IpAddress server, EndpointReachabilityView locality) {
     boolean denied = locality.own().access().denied();
     return Problem.warning(
-        "pods reach the API server at the private address %s only if this node's own network has a route to it, because %s"
-            .formatted(
-                server,
-                denied ? "the Node is isolated from the cloud" : "no connector forwards to it"),
-        (denied ? "remove its cloud-access label" : "give a connector a pod CIDR of that IP family")
-            + ", or let the API server advertise a public address");
+            "pods may not reach the API server at %s, because %s"
+                .formatted(
+                    server,
+                    denied ? "the Node is isolated from the cloud" : "no connector forwards to it"),
+            denied
+                ? "remove its cloud-access label"
+                : "give a connector a pod CIDR of that IP family")
+        .withDetails(
+            "the address is private, so this node's own network needs a route to it",
+            "alternatively, let the API server advertise a public address");
   }
 }

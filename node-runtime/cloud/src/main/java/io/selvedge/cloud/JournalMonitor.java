@@ -49,9 +49,7 @@ record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveProblems p
     }
     problems.set(
         "journal",
-        Problem.error(
-            "the authority cannot apply changes because the disk of %s is full"
-                .formatted(directory),
-            "free some space, and the node restarts automatically"));
+        Problem.error("the disk is full", "free some space")
+            .withDetails("the authority applies no changes until it can write to " + directory));
   }
 }

@@ -94,7 +94,7 @@ class CertificateRenewerTest {
     now = Instant.now();
     ownCertificate("node1").checkExpiry();
     assertThat(problems.faults().get("certificate"))
-        .contains("expired at", "tunnels are not affected");
+        .contains("expired at", "connection to the authority");
     unreachable.clear();
     assertThat(round()).containsExactly("node1");
     assertThat(problems.all()).isEmpty();

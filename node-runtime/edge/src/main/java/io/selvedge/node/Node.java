@@ -304,7 +304,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
           .set(
               "join-relay",
               Problem.error(
-                  "nodes cannot join through this connector, because it cannot listen on TCP port %d (%s)"
+                  "cannot listen for joining nodes on TCP port %d: %s"
                       .formatted(authority.getPort(), failed.getMessage()),
                   "stop the process that uses the port, and restart the node agent"));
       return null;
@@ -424,7 +424,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
           .problems()
           .set(
               "threads",
-              Problem.error("no recent heartbeat from the components " + unresponsive.keySet()));
+              Problem.error(
+                  "no recent heartbeat from the components " + unresponsive.keySet(),
+                  "restart the node agent"));
     }
   }
 

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -111,14 +110,20 @@ public final class CniDriver implements Driver<Conflist> {
   }
 
   private @Nullable Problem overridingConfig() throws IOException {
-    var first = overridingFile(directory);
-    return first == null || MultusConfig.find(directory) != null
-        ? null
-        : Problem.error(
-            "pods are attached using the CNI configuration %s because it sorts before %s"
-                .formatted(first, FILE),
-            "remove the first of these files and restart the affected pods, or if it belongs to"
-                + " Multus, make Selvedge its default network");
+    var files = overridingFiles(directory);
+    if (files.isEmpty() || MultusConfig.find(directory) != null) {
+      return null;
+    }
+    var name = files.getFirst().getFileName().toString();
+    var rename =
+        Texts.join(" && ", files, each -> "mv %s %<s.disabled".formatted(Texts.shellWord(each)));
+    return Problem.error(
+            "the CNI configuration %s overrides Selvedge's".formatted(name),
+            name.contains("multus")
+                ? "make Selvedge the default network of Multus"
+                : "run: " + rename)
+        .withDetails(
+            "it sorts before " + FILE, "afterwards, restart the pods that it has attached");
   }
 
   /** Returns the names of the programs that a runtime must find in order to start a pod. */
@@ -139,13 +144,17 @@ public final class CniDriver implements Driver<Conflist> {
 
   /** Returns the file that the runtime uses because it sorts before Selvedge's, or null. */
   static @Nullable Path overridingFile(Path directory) throws IOException {
+    return overridingFiles(directory).stream().findFirst().orElse(null);
+  }
+
+  private static List<Path> overridingFiles(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files
           .map(each -> each.getFileName().toString())
           .filter(name -> CONFIG_FILE_NAME.matcher(name).matches() && name.compareTo(FILE) < 0)
-          .min(Comparator.naturalOrder())
+          .sorted()
           .map(directory::resolve)
-          .orElse(null);
+          .toList();
     }
   }
 
@@ -170,8 +179,7 @@ public final class CniDriver implements Driver<Conflist> {
       return stalePods.isEmpty()
           ? null
           : Problem.error(
-              "%d pods have addresses from a previous pod CIDR of this node and have no connectivity"
-                  .formatted(stalePods.size()),
+              "%d pods have addresses from a previous pod CIDR".formatted(stalePods.size()),
               "restart them (%s)".formatted(Texts.first(stalePods, MAX_LISTED_PODS)));
     }
   }

@@ -165,10 +165,10 @@ public final class HostPortRestorer {
     return failed.isEmpty()
         ? null
         : Problem.error(
-            "the hostPorts of %d pods are unreachable, because the rules of the portmap plugin were deleted and cannot be restored (%s)"
-                .formatted(failed.size(), reason),
-            "delete these pods so that they are recreated: %s"
-                .formatted(Texts.first(failed, MAX_LISTED_PODS)));
+                "the hostPort rules of %d pods were deleted and cannot be restored"
+                    .formatted(failed.size()),
+                "delete these pods: " + Texts.first(failed, MAX_LISTED_PODS))
+            .withDetails(reason);
   }
 
   /**

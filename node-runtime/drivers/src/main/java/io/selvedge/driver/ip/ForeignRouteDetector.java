@@ -43,9 +43,10 @@ final class ForeignRouteDetector {
                     || matchesSubset(rule, "src", podCidrs, v6))
             .map(rule ->
                 Problem.error(
-                    "a foreign routing rule takes precedence over Selvedge's rules for some pods",
-                    "inspect it with '%s rule show priority %d'"
-                        .formatted(ip, rule.number("priority"))));
+                    "the foreign routing rule %d diverts the traffic of some pods"
+                        .formatted(rule.number("priority")),
+                    "run: %s rule del priority %d %s"
+                        .formatted(ip, rule.number("priority"), selector(rule, v6))));
     var byRoute =
         routes.stream()
             .filter(route ->
@@ -56,8 +57,15 @@ final class ForeignRouteDetector {
             .map(route ->
                 Problem.error(
                     "a foreign route diverts packets for this node's pods",
-                    "remove it with '%s route del %s'".formatted(ip, route.text("dst"))));
+                    "run: %s route del %s".formatted(ip, route.text("dst"))));
     return Stream.concat(byRule, byRoute).findFirst().orElse(null);
+  }
+
+  /** Distinguishes a rule from others of the same priority. */
+  private static String selector(IpObject rule, boolean v6) {
+    return rule.text("dst").isEmpty()
+        ? "from " + rule.cidr("src", v6)
+        : "to " + rule.cidr("dst", v6);
   }
 
   private static boolean isManaged(IpObject entry) {

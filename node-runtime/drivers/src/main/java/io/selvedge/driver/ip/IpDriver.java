@@ -344,7 +344,7 @@ public final class IpDriver implements Driver<IpResource> {
     if (!overriding.isEmpty()) {
       return Problem.error(
           "a foreign route diverts pod traffic",
-          "remove it with 'ip route del %s table %d'"
+          "run: ip route del %s table %d"
               .formatted(overriding.getFirst(), HostNetworkSettings.PATH_TABLE));
     }
     for (var pods : bridges) {

@@ -5,6 +5,7 @@ package io.selvedge.driver.ip;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.OverlayDevice;
 import io.selvedge.plan.IpResource.Route;
@@ -315,7 +316,9 @@ final class IpJsonParser {
       var other = RoutePrecedence.of(route, v6);
       if (!route.is("protocol", PROTOCOL) && managed.stream().anyMatch(other::precedes)) {
         var device = route.text("dev"); // empty for blackhole and multipath routes
-        foreign.put(other.to, device.isEmpty() ? "" + other.to : other.to + " dev " + device);
+        foreign.put(
+            other.to,
+            device.isEmpty() ? "" + other.to : other.to + " dev " + Texts.shellWord(device));
       }
     }
     return List.copyOf(foreign.values());

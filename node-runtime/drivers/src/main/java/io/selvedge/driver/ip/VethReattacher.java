@@ -5,6 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Immutable;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.io.IOException;
 import java.util.List;
@@ -40,10 +41,12 @@ record VethReattacher(CommandRunner commands) {
     return veths.isEmpty()
         ? null
         : Problem.error(
-            "%d pods are attached to a bridge other than %s and have no connectivity"
-                .formatted(veths.size(), bridge.name()),
-            "restart them, or detach each veth, for example with 'ip link set %s nomaster'"
-                .formatted(veths.iterator().next()));
+            "%d pods are attached to a bridge other than %s".formatted(veths.size(), bridge.name()),
+            "run: "
+                + Texts.join(
+                    " && ",
+                    veths,
+                    each -> "ip link set %s nomaster".formatted(Texts.shellWord(each))));
   }
 
   private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)

@@ -155,10 +155,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
   public @Nullable Problem findConflict() {
     return postQuantumRequired && !mlKem
         ? Problem.error(
-            "the Fabric sets spec.requirePostQuantum, but this node's IKE daemon lacks ML-KEM, so"
-                + " the node gets no tunnels",
-            "use the container images or a strongSwan with ML-KEM and restart the IKE daemons, or"
-                + " remove the setting")
+                "the IKE daemon lacks ML-KEM, which the Fabric's spec.requirePostQuantum requires",
+                "install a strongSwan with ML-KEM, and restart the IKE daemons")
+            .withDetails("the node gets no tunnels; the container images include ML-KEM")
         : null;
   }
 

@@ -4,6 +4,7 @@ package io.selvedge.driver.cni;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.Golden;
 import io.selvedge.plan.Conflist;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -59,7 +61,7 @@ class CniDriverTest extends CniContract {
   }
 
   @Test
-  void reportsForeignConflistThatTakesPrecedence() throws IOException {
+  void printsCommandThatDisablesForeignConflists() throws IOException {
     var driver = openDriver();
     assertThat(driver.findConflict()).isNull();
     reconcile(firstPlan());
@@ -68,9 +70,14 @@ class CniDriverTest extends CniContract {
     Files.writeString(file().resolveSibling(".00.conflist.tmp"), "{}");
     assertThat(driver.findConflict()).isNull();
     Files.writeString(file().resolveSibling("05-flannel.conflist"), "{}");
-    assertThat(driver.findConflict())
-        .asString()
-        .contains("05-flannel.conflist", "remove the first of these files");
+    Files.writeString(file().resolveSibling("06 it's $(false).conf"), "{}");
+    var problem = Objects.requireNonNull(driver.findConflict());
+    assertThat(problem.message())
+        .isEqualTo("the CNI configuration 05-flannel.conflist overrides Selvedge's");
+
+    CommandRunner.HOST.run("", "sh", "-c", problem.fix().replaceFirst("^run: ", ""));
+    assertThat(driver.findConflict()).isNull();
+    assertThat(file().resolveSibling("06 it's $(false).conf.disabled")).hasContent("{}");
   }
 
   @Test

@@ -176,8 +176,10 @@ class IpDriverNetnsIT extends IpContract {
    */
   @ParameterizedTest
   @CsvSource({
-    "ip rule add to 10.244.2.0/26 lookup main priority 50, 'ip rule show priority 50'",
-    "ip rule add from 10.244.1.7 lookup 77 priority 60, 'ip rule show priority 60'",
+    "ip rule add to 10.244.2.0/26 lookup main priority 50, 'ip rule del priority 50 to"
+        + " 10.244.2.0/26'",
+    "ip rule add from 10.244.1.7 lookup 77 priority 60, 'ip rule del priority 60 from"
+        + " 10.244.1.7/32'",
     "ip route add blackhole 10.244.1.0/26, 'ip route del 10.244.1.0/26'",
     "ip -6 route add blackhole fd44:0:0:1::/80, 'ip -6 route del fd44:0:0:1::/80'"
   })
@@ -191,7 +193,10 @@ class IpDriverNetnsIT extends IpContract {
     driver.observe();
     assertThat(driver.findConflict()).isNull();
     node.exec(command);
-    assertThat(driver.findConflict()).asString().contains(expectedHint);
+    assertThat(driver.findConflict()).asString().endsWith("; run: " + expectedHint);
+    node.exec(expectedHint);
+    driver.observe();
+    assertThat(driver.findConflict()).isNull();
   }
 
   /** Adds the VPN's rules as wg-quick(8) does, each in front of all existing rules. */
@@ -288,7 +293,7 @@ class IpDriverNetnsIT extends IpContract {
     node.exec("ip route add blackhole 10.244.2.0/25 table 219");
     assertThat(openDriver().findConflict())
         .asString()
-        .contains("'ip route del 10.244.2.0/25 table 219'");
+        .contains("run: ip route del 10.244.2.0/25 table 219");
   }
 
   /**

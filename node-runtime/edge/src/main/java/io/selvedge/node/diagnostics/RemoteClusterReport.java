@@ -114,10 +114,10 @@ public record RemoteClusterReport(
         if (!failed.isEmpty()) {
           warnings.add(
               Problem.warning(
-                  "cluster %s is reachable, but there is no healthy tunnel to %s"
-                      .formatted(path.name(), String.join(", ", failed)),
-                  "check that the remote connector is running and that one end accepts IKE on its"
-                      + " public address"));
+                      "cluster %s is reachable, but there is no healthy tunnel to %s"
+                          .formatted(path.name(), String.join(", ", failed)),
+                      "run 'selvedge doctor' in that cluster")
+                  .withDetails("one end must accept IKE on its public address"));
         }
       }
     }

@@ -187,19 +187,18 @@ public final class DnsController implements AutoCloseable {
         .problems()
         .set(
             COMPONENT,
-            Problem.join(
-                condition.bindErrors().entrySet().stream()
-                    .map(listener ->
-                        Problem.error(
-                            "the DNS server cannot listen on %s (%s)"
-                                .formatted(
-                                    ResolvConfReader.text(listener.getKey().address()),
-                                    listener.getValue()),
-                            "free that port, or set selvedge.node.dns.%s"
-                                .formatted(
-                                    listener.getKey().external() ? "global" : "enabled = off")))
-                    .sorted()
-                    .toList()));
+            condition.bindErrors().entrySet().stream()
+                .map(listener ->
+                    Problem.error(
+                        "the DNS server cannot listen on %s (%s)"
+                            .formatted(
+                                ResolvConfReader.text(listener.getKey().address()),
+                                listener.getValue()),
+                        "stop the program that 'ss -lntup sport = :%d' shows"
+                            .formatted(listener.getKey().address().getPort())))
+                .sorted()
+                .findFirst()
+                .orElse(null));
     var loops =
         condition.upstreams().entrySet().stream()
             .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
@@ -211,24 +210,31 @@ public final class DnsController implements AutoCloseable {
     var outages = condition.failingZones().entrySet().stream().map(DnsController::outage);
     statusRegistry
         .problems()
-        .set(UPSTREAM_WARNING, Problem.join(Stream.concat(loops, outages).sorted().toList()));
+        .set(
+            UPSTREAM_WARNING,
+            Stream.concat(loops, outages)
+                .sorted()
+                .reduce((first, next) -> first.withDetails(next.message()))
+                .orElse(null));
   }
 
   private static Problem outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
     if (zone.getValue().isEmpty()) {
       return Problem.warning(
           "pods cannot resolve external names, because there is no upstream DNS server",
-          "add a nameserver to the host's resolv.conf, or set the Fabric's dns.upstreamServers");
+          "add a nameserver to the host's resolv.conf");
     }
     boolean root = zone.getKey().equals(DomainName.ROOT);
     return Problem.warning(
-        "pods cannot resolve %s unless they are cached, because no upstream DNS server answers (%s)"
-            .formatted(
-                root ? "external names" : "names in " + zone.getKey(),
-                Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
-        "check these servers and the path to them, or change %s"
-            .formatted(
-                root
+            "no upstream DNS server answers for %s (%s)"
+                .formatted(
+                    root ? "external names" : "names in " + zone.getKey(),
+                    Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
+            "check these servers")
+        .withDetails(
+            "pods resolve only cached names",
+            "the servers come from "
+                + (root
                     ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
                     : "the stub domain"));
   }

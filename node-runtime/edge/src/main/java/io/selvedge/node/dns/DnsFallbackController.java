@@ -122,7 +122,7 @@ public final class DnsFallbackController implements AutoCloseable {
     long seconds = Math.max(1, Math.ceilDiv(gap.toMillis(), 1_000));
     var warning =
         Problem.warning(
-            "the previous node agent did not stop cleanly, and this node did not serve DNS for up to %d s, until %s"
+            "the previous agent did not stop cleanly, and did not serve DNS for up to %d s, until %s"
                 .formatted(seconds, Instant.now().truncatedTo(ChronoUnit.SECONDS)),
             "see the previous agent's log for the cause");
     statusRegistry.setDnsGapSeconds(seconds);
@@ -178,10 +178,9 @@ public final class DnsFallbackController implements AutoCloseable {
           .set(
               RULES_WARNING,
               Problem.warning(
-                  "failed to install the rules that redirect DNS queries while the agent restarts (%s)"
-                      .formatted(failed.getMessage()),
-                  "use a kernel with nft_socket and conntrack zones, or set"
-                      + " selvedge.node.dns.fallback = off"));
+                      "failed to install the DNS fallback rules: " + failed.getMessage(),
+                      "use a kernel with nft_socket and conntrack zones")
+                  .withDetails("to do without them, set selvedge.node.dns.fallback = off"));
       checkAfter(RETRY_DELAY);
     }
     if (!plan.listeners().isEmpty()) {
@@ -236,17 +235,16 @@ public final class DnsFallbackController implements AutoCloseable {
         .problems()
         .set(
             SERVER_WARNING,
-            Problem.join(
-                condition.bindErrors().entrySet().stream()
-                    .map(each ->
-                        Problem.warning(
-                            "cannot listen on %s (%s), so other nodes get no DNS answers while their agents restart"
-                                .formatted(
-                                    ResolvConfReader.text(each.getKey().address()),
-                                    each.getValue()),
-                            "free that port"))
-                    .sorted()
-                    .toList()));
+            condition.bindErrors().entrySet().stream()
+                .map(each ->
+                    Problem.warning(
+                        "the DNS fallback server cannot listen on %s (%s)"
+                            .formatted(
+                                ResolvConfReader.text(each.getKey().address()), each.getValue()),
+                        "stop the program that uses the port"))
+                .sorted()
+                .findFirst()
+                .orElse(null));
   }
 
   /** Sends heartbeats from the thread of the local server, so that they end if it hangs. */

@@ -230,8 +230,8 @@ public final class PodDnsMonitor implements AutoCloseable {
     try {
       return probe.diagnose(path, failure, blocked);
     } catch (IOException | RuntimeException failed) {
-      return Problem.error(
-          "%s; failed to find the cause: %s".formatted(failure.summary(), failed.getMessage()));
+      return Problem.symptom(failure.summary())
+          .withDetails("failed to trace the queries: " + failed);
     }
   }
 

@@ -65,7 +65,7 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     String summary() {
       return (foreign
               ? "another DNS server answers the pods' queries to %s port 53 at %s"
-              : "pods get no answer to DNS queries to %s port 53 at %s")
+              : "pods get no answer from %s port 53 at %s")
           .formatted(target.transport(), target.to());
     }
   }
@@ -160,10 +160,8 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
       throws IOException {
     var target = failure.target();
     if (failure.foreign()) {
-      return Problem.error(
-          failure.summary(),
-          "stop the other program ('ss -lntup sport = :53'), or remove the early NAT rule that"
-              + " redirects the queries ('nft list ruleset')");
+      return Problem.error(failure.summary(), "stop the program that 'ss -lntup sport = :53' shows")
+          .withDetails("if there is none, look for an early NAT rule in 'nft list ruleset'");
     }
     var queries = new Flow(target.from(), target.to());
     var responses = new Flow(path.serverFor(target.to()), target.from());
@@ -171,10 +169,10 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     if (blocked.addAll(trace.blocked(RequiredTraffic.DNS, List.of(queries, responses)))) {
       return null;
     }
-    return Problem.error(
-        "%s, and the cause is unknown".formatted(failure.summary()),
-        "check that the host has the address %s, that no other program uses the port ('ss -lntup sport = :53'), that no early NAT rule redirects the queries, and that the conntrack table is not full"
-            .formatted(responses.from()));
+    return Problem.symptom(failure.summary())
+        .withDetails(
+            "the host needs the address " + responses.from(),
+            "look for another program on port 53, an early NAT rule or a full conntrack table");
   }
 
   private void repeat(Target target) {

@@ -59,8 +59,9 @@ final class ApiServerCheck implements HostCheck {
     return failures.isEmpty()
         ? null
         : Problem.warning(
-            "this connector cannot reach the API server at %s, so connections from edge pods to kubernetes.default fail"
-                .formatted(String.join(", ", failures)),
-            "allow these connections, or correct the API server's --advertise-address");
+                "edge pods cannot reach the API server through this connector",
+                "allow connections from this node to the API server")
+            .withDetails(failures.toArray(String[]::new))
+            .withDetails("if the address is wrong, correct the API server's --advertise-address");
   }
 }

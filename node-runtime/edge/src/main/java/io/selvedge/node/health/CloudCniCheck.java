@@ -33,9 +33,9 @@ record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCh
               .lines()
               .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {
         return Problem.error(
-            "Calico's tunnel address %s is missing from this host, or its device (vxlan.calico or tunl0) is down, so the pods of other cloud nodes are unreachable"
-                .formatted(address),
-            "check that calico-node (Felix) runs on this node");
+                "Calico's tunnel address %s is missing, or its device is down".formatted(address),
+                "restart calico-node on this node")
+            .withDetails("the pods of other cloud nodes are unreachable");
       }
     }
     return null;

@@ -117,10 +117,9 @@ final class CloudToEdgePathCheck implements HostCheck {
         } else if (!connectors.isEmpty()
             && plan.cloud().gateways().stream().anyMatch(to::hasFamilyOf)) {
           return Problem.error(
-              "pods cannot reach edges, because the cloud's CNI provides no working next hop to the connector's address %s"
-                  .formatted(connectors.getFirst()),
-              "check 'ip route get %s', and that Flannel or Calico runs on both nodes"
-                  .formatted(connectors.getFirst()));
+              "pods cannot reach edges: no working next hop to the connector's address "
+                  + connectors.getFirst(),
+              "check that Flannel or Calico runs on both nodes");
         }
       }
     }
@@ -187,11 +186,10 @@ final class CloudToEdgePathCheck implements HostCheck {
       if (pinger.send(patient).stream().anyMatch(IcmpPinger.EchoResult::isAnswered)) {
         return null; // The link is too slow for the short timeout, or has loss.
       }
-      return Problem.error(
-          "pods cannot reach edges: the pod network %s does not respond via %s on %s, although its edge is running"
-              .formatted(pods, hop.via(), hop.device()),
-          "check 'ip route get %s' on this node, and run selvedge doctor on the connector"
-              .formatted(pods.gateway()));
+      return Problem.symptom("pods cannot reach edges")
+          .withDetails(
+              "the pod network %s does not respond via %s on %s, although its edge is running"
+                  .formatted(pods, hop.via(), hop.device()));
     }
     return null;
   }

@@ -48,16 +48,16 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
     var root = settings.hostRoot();
     var fix =
         settings.all().getBoolean("cni.detect")
-            ? "restart this node's Selvedge pod, or set the Helm values cni.confDir and cni.binDir"
-                + " to the runtime's directories"
-            : "install the standard plugins, and set cni.conf-dir and cni.bin-dir to the runtime's"
-                + " directories";
+            ? "set the Helm values cni.confDir and cni.binDir to the runtime's directories"
+            : "set cni.conf-dir and cni.bin-dir to the runtime's directories";
+    var hint = "if the runtime's directories have changed, restarting the node agent may suffice";
     if (runtime.confDir() != null
         && !isSame(under(root, runtime.confDir()), settings.cniConfDir())) {
       return Problem.error(
-          "the container runtime reads its CNI configuration from %s, which lacks %s"
-              .formatted(runtime.confDir(), CniDriver.FILE),
-          fix);
+              "the container runtime reads %s, which lacks %s"
+                  .formatted(runtime.confDir(), CniDriver.FILE),
+              fix)
+          .withDetails(hint);
     }
     var missing =
         CniDriver.requiredPlugins(settings.cniConfDir()).stream()
@@ -68,9 +68,9 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
             .toList();
     if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
       return Problem.error(
-          "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing"
-              .formatted(runtime.binDirs(), missing),
-          "install them there, or %s".formatted(fix));
+              "no pod can start, because the CNI plugins %s are missing".formatted(missing),
+              "install them in " + runtime.binDirs().getFirst())
+          .withDetails("alternatively, " + fix, hint);
     }
     return runtime.problem() == null
         ? null

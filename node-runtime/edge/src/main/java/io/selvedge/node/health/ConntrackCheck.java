@@ -50,12 +50,13 @@ final class ConntrackCheck implements HostCheck {
     return table == null || !reported
         ? null
         : Problem.error(
-            "the conntrack table is %s (the limit is %d entries), so new connections %s dropped"
-                .formatted(
-                    table.exceeds(99) ? "full" : "nearly full",
-                    table.limit(),
-                    table.exceeds(99) ? "are" : "may be"),
-            "find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max");
+                "the conntrack table is %s (limit %d), so new connections %s dropped"
+                    .formatted(
+                        table.exceeds(99) ? "full" : "nearly full",
+                        table.limit(),
+                        table.exceeds(99) ? "are" : "may be"),
+                "run: sysctl -w net.netfilter.nf_conntrack_max=" + 2L * table.limit())
+            .withDetails("'conntrack -L' shows the sources of the connections");
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.FilterResource;
@@ -186,16 +187,16 @@ final class HostRoutesCheck implements HostCheck {
       return null;
     }
     var sysctl = "net/ipv4/conf/" + device + "/";
-    var fix = "run 'ip rule' and '%s' to find the cause".formatted(query);
-    if (isZero(sysctl + "forwarding")) {
-      fix = "run: sysctl -w %sforwarding=1".formatted(sysctl);
-    } else if (!isZero(sysctl + "rp_filter")) {
-      fix = "run: sysctl -w %srp_filter=0".formatted(sysctl);
-    }
-    return Problem.error(
+    var message =
         "this host does not forward replies from %s on %s to pods"
-            .formatted(test.destination(), device),
-        fix);
+            .formatted(test.destination(), device);
+    var setting =
+        isZero(sysctl + "forwarding")
+            ? "forwarding=1"
+            : isZero(sysctl + "rp_filter") ? null : "rp_filter=0";
+    return setting == null
+        ? Problem.symptom(message).withDetails("see 'ip rule' and '%s'".formatted(query))
+        : Problem.error(message, "run: sysctl -w " + Texts.shellWord(sysctl + setting));
   }
 
   private boolean isZero(String sysctl) throws IOException {

@@ -23,15 +23,16 @@ record MultusCheck(Path confDir, boolean edge) implements HostCheck {
         plan.cni().isEmpty() || !Files.isDirectory(confDir) ? null : MultusConfig.find(confDir);
     if (multus != null && multus.outdated()) {
       return Problem.warning(
-          "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get"
+          "%s contains an outdated copy of Selvedge's CNI configuration"
               .formatted(multus.file().getFileName()),
           "restart the Multus pod on this node");
     }
     return multus == null || !edge
         ? null
         : Problem.warning(
-            "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow"
-                .formatted(multus.thin() ? "queries" : "may query"),
-            "remove Multus from this edge, or accept this by adding multus to disabled-checks");
+                "Multus %s the API server, so pods may not start while the cloud is unreachable"
+                    .formatted(multus.thin() ? "queries" : "may query"),
+                "remove Multus from this edge")
+            .withDetails("to accept this, add multus to disabled-checks");
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 record PodAddressCheck(Path directory, HostLocalIpamLeases leases, StatusRegistry status)
     implements HostCheck {
 
-  private static final String FIX = "move pods to other nodes, or give this node a larger pod CIDR";
+  private static final String FIX = "move pods to other nodes";
 
   @Override
   public Object inputs(Plan plan) {

@@ -77,7 +77,7 @@ final class RemoteClusterMtuMonitor {
             planned.isEmpty()
                 ? null
                 : Problem.warning(
-                    "the tunnel to %s passes only %d bytes, so this host limits or fragments larger packets"
+                    "the tunnel to %s passes only %d bytes"
                         .formatted(planned.first(), mtus.tunnelMtu(planned.first())),
                     "for more throughput, raise the MTU of the network between the clusters"));
   }

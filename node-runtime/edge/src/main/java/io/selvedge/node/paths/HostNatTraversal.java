@@ -82,7 +82,7 @@ public final class HostNatTraversal implements NatTraversal {
               "failed to open %s: %s"
                   .formatted(
                       portDescription.replace("%d", Integer.toString(port)), failed.getMessage()),
-              "stop the process that is using the port"));
+              "stop the program that 'ss -lntup sport = :%d' shows".formatted(port)));
     }
   }
 

@@ -12,6 +12,7 @@ import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
+import io.selvedge.model.Texts;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
@@ -605,10 +606,10 @@ public final class PolicyController {
           .set(
               PORTS_WARNING,
               Problem.warning(
-                  "the bridge ports %s are closed because their pods are unknown"
-                      .formatted(String.join(", ", unidentified)),
-                  "if this persists after the pods have started, set cni.bin-dir to the container"
-                      + " runtime's plugin directory, and restart those pods"));
+                      "the bridge ports %s are closed because their pods are unknown"
+                          .formatted(Texts.abbreviate(unidentified, 3)),
+                      "set cni.bin-dir to the runtime's plugin directory, and restart those pods")
+                  .withDetails("this is normal while a pod starts"));
     }
   }
 

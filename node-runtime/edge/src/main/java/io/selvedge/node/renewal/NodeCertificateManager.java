@@ -8,6 +8,7 @@ import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Texts;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
@@ -112,15 +113,19 @@ public final class NodeCertificateManager {
         problems.set(
             COMPONENT,
             Problem.error(
-                "this node's certificate expired at %s: tunnels are not affected, and the certificate is renewed as soon as the authority can reach the node"
-                    .formatted(expiresAt),
-                "if the authority can reach it, check this host's clock"));
+                    "this node's certificate expired at " + expiresAt,
+                    "check this host's clock and its connection to the authority")
+                .withDetails(
+                    "tunnels are not affected, and the authority renews it when it reaches the"
+                        + " node"));
       }
     } catch (IOException | IllegalArgumentException damaged) {
       problems.set(
           COMPONENT,
           Problem.error(
-              "cannot read %s (%s)".formatted(file, damaged.getMessage()), "delete the file"));
+                  "cannot read the certificate " + file.getFileName(),
+                  "run: mv %s %<s.damaged".formatted(Texts.shellWord(file.toAbsolutePath())))
+              .withDetails(Texts.message(damaged)));
     }
     nextCheck =
         CompletableFuture.runAsync(

@@ -123,7 +123,8 @@ public final class GossipSocket implements DatagramTransport {
                       localAddress.getPort(),
                       localAddress.getAddress().getHostAddress(),
                       bindFailed.getMessage()),
-              "stop the program that uses the port (find it with 'ss -lunp')"));
+              "stop the program that 'ss -lntup sport = :%d' shows"
+                  .formatted(localAddress.getPort())));
       return false;
     }
   }

@@ -531,7 +531,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
           .set(
               "records",
               Problem.error(
-                  "failed to write records to disk: " + full.getMessage(), "free up disk space"));
+                  "failed to write records to disk: " + full.getMessage(),
+                  "make the data directory writable"));
       throw full;
     }
     return this;

@@ -53,11 +53,12 @@ final class ClockSkewCheck {
       reportedSkew = skew;
       fault =
           Problem.error(
-              "this host's clock showed %s when the fabric's time was about %s"
-                  .formatted(
-                      clock.truncatedTo(ChronoUnit.SECONDS), time.truncatedTo(ChronoUnit.SECONDS)),
-              "set the clock if it is wrong; tunnels do not depend on it, but the timestamps of"
-                  + " reported events do");
+                  "this host's clock showed %s when the fabric's time was about %s"
+                      .formatted(
+                          clock.truncatedTo(ChronoUnit.SECONDS),
+                          time.truncatedTo(ChronoUnit.SECONDS)),
+                  "synchronize the clock")
+              .withDetails("tunnels do not depend on it, but the timestamps of events do");
     }
     return fault;
   }

@@ -62,9 +62,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
   private static final String OUTBOX = "outbox";
   private static final String CLOCK = "clock";
   private static final String CORRUPT_MESSAGE =
-      "the report outbox was corrupt: the readable reports will still be"
-          + " sent, and the file was backed up as "
-          + OutboxFile.BACKUP_NAME;
+      "the report outbox was corrupt, and was backed up as " + OutboxFile.BACKUP_NAME;
 
   /** The messages that the reports actor accepts. */
   public sealed interface Command {}
@@ -305,7 +303,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
           .set(
               "reports-disk",
               Problem.error(
-                  "failed to write reports to disk, so their delivery is delayed: " + failure));
+                  "failed to write reports to disk: " + failure,
+                  "make the data directory writable"));
       diskRetryTicks = DISK_RETRY_TICKS;
     }
   }

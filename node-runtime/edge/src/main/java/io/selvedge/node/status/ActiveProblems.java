@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.failure.ProblemSummary;
 import io.selvedge.model.Problem;
 import java.util.List;
 import java.util.Objects;
@@ -35,17 +36,17 @@ public final class ActiveProblems {
   }
 
   /**
-   * Stores a problem under a code, or clears the code if the problem is null. Logs only changes.
+   * Stores the summary of a problem, or clears the code if the problem is null. Logs only changes.
    */
   public void set(String code, @Nullable Problem problem) {
-    var after = problem == null ? null : problem.withCode(code);
+    var after = problem == null ? null : ProblemSummary.of(problem.withCode(code));
     var before = after == null ? active.remove(code) : active.put(code, after);
     if (Objects.equals(before, after)) {
       return;
     }
     (after == null ? LOG.atInfo() : LOG.atWarn())
         .addKeyValue("part", code)
-        .log("{}", after == null ? "fault cleared" : after);
+        .log("{}", after == null ? "fault cleared" : after.toFullText());
     if (after != null && after.isError()) {
       listener.changed(after, false);
     } else if (before != null && before.isError()) {

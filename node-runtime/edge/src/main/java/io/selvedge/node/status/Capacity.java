@@ -56,7 +56,7 @@ public record Capacity(int nodes, int maxNodes, int tunnels, int maxTunnels) {
         : Problem.warning(
             "this connector has %d tunnels, and its capacity is %d".formatted(tunnels, maxTunnels),
             maxTunnels == TUNNELS_PER_DAEMON
-                ? "set spec.connectorWorkers in the Fabric, or add connectors"
+                ? "set spec.connectorWorkers in the Fabric"
                 : "add connectors; each edge uses two, so the load falls from the third on");
   }
 }

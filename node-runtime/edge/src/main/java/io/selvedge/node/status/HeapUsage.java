@@ -21,10 +21,12 @@ public record HeapUsage(long live, long limit) {
   @Nullable Problem warning() {
     return isNearlyFull()
         ? Problem.warning(
-            "the Java heap of %d MiB is nearly full, and the agent restarts when it is full"
-                .formatted(limit >> 20),
-            "give the container or host more memory; an edge uses at most 160 MiB, so reduce its"
-                + " Communities, Services or policies instead")
+                "the Java heap of %d MiB is nearly full, and the agent restarts when it is full"
+                    .formatted(limit >> 20),
+                "give the container or host more memory")
+            .withDetails(
+                "an edge uses at most 160 MiB, so reduce its Communities, Services or policies"
+                    + " instead")
         : null;
   }
 }

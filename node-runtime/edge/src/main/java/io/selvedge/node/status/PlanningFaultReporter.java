@@ -34,9 +34,8 @@ public record PlanningFaultReporter(ActiveProblems problems) {
       problems.set(
           "plan",
           Problem.error(
-              "cannot compute a plan from the current records, so the previous plan (this"
-                  + " node's desired network configuration) stays in effect: "
-                  + cause));
+                  "cannot compute the network configuration, so the previous one stays in effect")
+              .withDetails(cause.toString()));
     }
   }
 
@@ -57,10 +56,11 @@ public record PlanningFaultReporter(ActiveProblems problems) {
     problems.set(
         "underlay",
         Problem.error(
-            "this host's network overlaps the fabric's address range (%s), so fabric nodes or the pods of other clusters in that range are unreachable from here"
-                .formatted(overlaps),
-            "renumber one of the networks, or choose a different fabricCIDR when you create the"
-                + " fabric"));
+                "this host's network conflicts with the fabric: " + overlaps,
+                "renumber the host's network")
+            .withDetails(
+                "fabric nodes and the pods of other clusters in that range are unreachable",
+                "a new fabric can use a different fabricCIDR"));
   }
 
   /**
@@ -76,8 +76,8 @@ public record PlanningFaultReporter(ActiveProblems problems) {
       problems.set(
           "address",
           Problem.error(
-              "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses (fabricCIDR)",
-              "enable it with 'sysctl -w net.ipv6.conf.all.disable_ipv6=0' and restart the node"));
+              "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses",
+              "run 'sysctl -w net.ipv6.conf.all.disable_ipv6=0', and restart the node agent"));
     } else {
       problems.clear("address");
     }

@@ -458,8 +458,7 @@ public final class StatusRegistry {
       problems.set(
           GRANT_FAULT,
           Problem.error(
-              "this host no longer has a grant (the record that admits it to the fabric): its keys"
-                  + " were revoked, or its Node was removed from the manifests",
+              "this node was revoked, or its Node was removed from the manifests",
               "to join again, use new keys and a new invitation"));
     } else {
       problems.clear(GRANT_FAULT);

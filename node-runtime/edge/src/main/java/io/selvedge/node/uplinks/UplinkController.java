@@ -365,9 +365,7 @@ public final class UplinkController implements AutoCloseable {
               FAULT_KEY,
               exhausted
                   ? Problem.error(
-                      problems
-                          + "; tunnels cannot leave the site until another uplink is available or"
-                          + " the data budget resets",
+                      problems + "; tunnels cannot leave the site",
                       "increase the budget in selvedge.node.uplinks")
                   : Problem.error(
                       problems + "; falling back to the host's own routes",

@@ -176,11 +176,12 @@ iptables-legacy -P INPUT DROP                                                   
   }
 
   @Test
-  void namesFixForOtherCauses() throws IOException {
+  void statesThatOtherCausesAreUnknown() throws IOException {
     node.exec("ip address del 169.254.25.10/32 dev lo");
-    assertThat(diagnose(new ArrayList<>()))
-        .asString()
-        .contains("check that the host has the address 169.254.25.10");
+    var problem = Objects.requireNonNull(diagnose(new ArrayList<>()));
+    assertThat(problem)
+        .hasToString("pods get no answer from UDP port 53 at 169.254.25.10; the cause is unknown");
+    assertThat(problem.details()).contains("the host needs the address 169.254.25.10");
   }
 
   @Test

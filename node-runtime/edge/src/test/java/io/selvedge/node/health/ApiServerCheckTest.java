@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests the check of the path from a connector to the API servers. */
@@ -24,9 +25,10 @@ class ApiServerCheckTest {
       port = server.getLocalPort();
       assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS)).isNull();
     }
-    assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS))
-        .asString()
-        .contains("127.0.0.1 port " + port, "kubernetes.default");
+    assertThat(
+            Objects.requireNonNull(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS))
+                .toFullText())
+        .contains("edge pods cannot reach the API server", "127.0.0.1 port " + port);
     assertThat(ApiServerCheck.check(Map.of(SERVER, port), List.of(IpAddress.parse("fd44::1"))))
         .isNull();
   }

@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,8 +55,8 @@ class CniChecksTest {
       textBlock =
           """
           /etc/cni/net.d | "/usr/lib/cni"          | [bridge, selvedge-ipam, portmap, bandwidth, selvedge-policy] are missing
-          /etc/cni/net.d | "/first","/second"      | plugins from [/first, /second]
-          /etc/other     | "/opt/cni/bin"          | configuration from /etc/other
+          /etc/cni/net.d | "/first","/second"      | install them in /first
+          /etc/other     | "/opt/cni/bin"          | runtime reads /etc/other
           """)
   void reportsAndDetectsOtherDirectoriesOfContainerd(String confDir, String binDirs, String fault)
       throws IOException {
@@ -193,7 +192,7 @@ class CniChecksTest {
   }
 
   private @Nullable String check(NodeSettings settings) throws IOException {
-    return Objects.toString(
-        new CniRuntimeCheck(settings, settings.services().runtimes()).run(plan), null);
+    var problem = new CniRuntimeCheck(settings, settings.services().runtimes()).run(plan);
+    return problem == null ? null : problem.toFullText();
   }
 }

@@ -22,7 +22,7 @@ class ConntrackCheckTest {
     for (int round = 0; round < 2; round++) {
       assertThat(run(899, 1_000)).isNull();
       var healthy = check.inputs(plan);
-      assertThat(run(900, 1_000)).contains("is nearly full (the limit is 1000 entries)");
+      assertThat(run(900, 1_000)).contains("is nearly full (limit 1000)");
       assertThat(check.inputs(plan)).isNotEqualTo(healthy);
       assertThat(run(1_000, 1_000)).contains("is full", "connections are dropped");
       assertThat(run(800, 1_000)).contains("nearly full");

@@ -222,20 +222,21 @@ public final class NftPolicyTable implements PolicyTable {
   public @Nullable Problem problem() {
     if (!hasPortFilter) {
       return Problem.error(
-          "the kernel lacks nftables for bridges (CONFIG_NF_TABLES_BRIDGE), so a pod can"
-              + " evade network policies by using the address of another pod"
-              + (hasBridgeNetfilter
-                  ? ""
-                  : ", and without br_netfilter they do not apply between local pods"),
-          "install a kernel with this feature");
+              "the kernel lacks nftables for bridges, so pods can evade network policies",
+              "install a kernel with CONFIG_NF_TABLES_BRIDGE")
+          .withDetails(
+              hasBridgeNetfilter
+                  ? "a pod can use the address of another pod"
+                  : "without br_netfilter, policies do not apply between local pods");
     }
     return hasBridgeNetfilter
         ? null
         : Problem.error(
-            "the kernel module br_netfilter is not loaded, so pods that a network policy isolates"
-                + " cannot communicate with other pods on this node",
-            "run as root on the host: modprobe br_netfilter && echo br_netfilter"
-                + " >/etc/modules-load.d/br_netfilter.conf");
+                "the kernel module br_netfilter is not loaded",
+                "run: modprobe br_netfilter && echo br_netfilter"
+                    + " >/etc/modules-load.d/br_netfilter.conf")
+            .withDetails(
+                "pods that a network policy isolates cannot reach other pods on this node");
   }
 
   @Override

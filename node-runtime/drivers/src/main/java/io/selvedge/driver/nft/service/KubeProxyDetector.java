@@ -29,10 +29,11 @@ final class KubeProxyDetector {
     return location == null
         ? null
         : Problem.warning(
-            "found kube-proxy rules on this node (%s). Selvedge's rules take precedence, but kube-proxy receives the connections that Selvedge would reject and may drop them"
-                .formatted(location),
-            "remove kube-proxy from this node and run 'kube-proxy --cleanup', or set"
-                + " selvedge.node.services.enabled = off");
+                "found kube-proxy rules on this node (%s)".formatted(location),
+                "remove kube-proxy from this node, and run 'kube-proxy --cleanup'")
+            .withDetails(
+                "kube-proxy may drop the connections that Selvedge would reject",
+                "to keep kube-proxy, set selvedge.node.services.enabled = off");
   }
 
   private static @Nullable String location(Netlink netlink, CommandRunner commands)

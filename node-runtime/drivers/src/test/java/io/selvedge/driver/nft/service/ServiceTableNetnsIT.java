@@ -808,7 +808,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
     assertThat(table.conflictingProxy())
         .asString()
-        .contains("table kube-proxy", "Selvedge's rules take precedence");
+        .contains("table kube-proxy", "kube-proxy --cleanup");
     assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
     assertThat(calls(host.pod, "10.96.0.6", 80, 1))
         .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");
