@@ -272,7 +272,8 @@ public final class JdbcAuditTrail implements AuditTrail {
     var omitted =
         " AND event NOT IN (%s)".formatted(BOOKKEEPING_EVENTS)
             + (query.kind() == null
-                ? " AND (reporter IS NULL OR event = 'record-rejected') AND kind <> 'SERVICE'"
+                ? " AND (reporter IS NULL OR event IN ('record-rejected', 'fault')) AND kind <>"
+                    + " 'SERVICE'"
                 : "");
     return latest(connection, query, query.notes() ? kind : kind + omitted);
   }

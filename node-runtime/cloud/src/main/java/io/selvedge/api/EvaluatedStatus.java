@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class EvaluatedStatus {
 
   /** The code that {@link LocalNodeHealth#withCodePrefix} has put into a message. */
-  private static final Pattern CODE = Pattern.compile("([a-z][a-z0-9-]*): .*");
+  private static final Pattern CODE =
+      Pattern.compile("(%s): .*".formatted(NodeObservation.NODE_CODE));
 
   private final FabricStatus status;
   private final FabricHealth health;

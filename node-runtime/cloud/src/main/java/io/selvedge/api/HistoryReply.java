@@ -9,10 +9,10 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record HistoryReply(
     @Nullable String entity, @Nullable Instant expiredUntil, List<Entry> entries) {
-  private static final Set<String> FAILURES = Set.of("lost", "down", "degraded", "unknown");
+  /** Matches the message about a failed tunnel. In the history of a node, it names the peer. */
+  private static final Pattern FAILURE =
+      Pattern.compile("tunnel (?:down|degraded|health unknown).*?(?: \\(peer (.+)\\))?");
 
   /**
    * One event.
@@ -75,8 +77,11 @@ public record HistoryReply(
         cause == null
             ? null
             : new Cause(names.apply(cause.rule()), cause.records().stream().map(names).toList());
-    if (entry.entity().kind() == EntityKind.TUNNEL && FAILURES.contains(entry.event())) {
-      for (var node : Stream.of(id.split("\\|")).map(names).toList()) {
+    var message = names.apply(entry.message());
+    var failure = FAILURE.matcher(message);
+    if (failure.matches()) {
+      for (var node :
+          Objects.requireNonNullElse(failure.group(1), names.apply(id)).split("\\|", -1)) {
         if (outages.apply(node).stream().anyMatch(outage -> explains(outage, happened))) {
           shown = new Cause(node + " is offline", List.of());
         }
@@ -88,7 +93,7 @@ public record HistoryReply(
         names.apply(id),
         entry.sequence(),
         entry.event(),
-        names.apply(entry.message()),
+        message,
         happened,
         entry.happened().toString(),
         entry.nodeTime(),

@@ -4,6 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
+import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
@@ -16,6 +17,7 @@ import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
+import io.selvedge.api.EvaluatedStatus;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordSigningKeyFile;
@@ -38,6 +40,7 @@ import io.selvedge.model.Texts;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.status.StaleIntentReasons;
@@ -80,6 +83,7 @@ public final class CloudAuthority implements NodeAuthority {
   private final AkkaClusterComponent component;
   private final AuditApi audit;
   private final ConsoleServer console;
+  private final Runnable auditReader;
 
   private final @Nullable IntentController controller;
   private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
@@ -92,12 +96,14 @@ public final class CloudAuthority implements NodeAuthority {
       AkkaClusterComponent component,
       AuditApi audit,
       ConsoleServer console,
+      Runnable auditReader,
       @Nullable IntentController controller) {
     this.journal = journal;
     this.entities = entities;
     this.component = component;
     this.audit = audit;
     this.console = console;
+    this.auditReader = auditReader;
 
     this.controller = controller;
   }
@@ -225,7 +231,12 @@ public final class CloudAuthority implements NodeAuthority {
                   () -> controller == null ? null : controller.intent(),
                   InstantSource.system()),
               ConsoleServer.DEFAULT_PORT);
-      var authority = new CloudAuthority(journal, entities, component, audit, console, controller);
+      Runnable auditReader =
+          () ->
+              EvaluatedStatus.of(
+                  statusReader.current(Instant.now()), Time.PRESENT, api.diagnostics());
+      var authority =
+          new CloudAuthority(journal, entities, component, audit, console, auditReader, controller);
       if (controller != null) {
         authority.runInBackground(
             "health",
@@ -300,6 +311,15 @@ public final class CloudAuthority implements NodeAuthority {
   private static InMemoryAuthorityStatus liveStatus(
       Map<String, Instant> lastSeen, IntentController.Progress progress) {
     return new InMemoryAuthorityStatus(lastSeen, progress.problems(), progress.manifestHash());
+  }
+
+  @Override
+  public void readRecordedHealth() {
+    try {
+      auditReader.run();
+    } catch (AuditUnavailableException unavailable) {
+      LOG.debug("the previous observations of the audit log are used", unavailable);
+    }
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,8 +76,6 @@ record HealthMonitor(
         } catch (RuntimeException failed) {
           pause = MIN_INTERVAL;
           FAILURE.retrying("failed to record outages", failed);
-          var _ =
-              diagnostics.apply(new DiagnosticsRequest.Health(HealthInputs.NONE, Time.REFRESHED));
         }
       }
     } catch (InterruptedException interrupted) {
@@ -94,7 +93,14 @@ record HealthMonitor(
     if (desired == null) {
       return MIN_INTERVAL;
     }
-    var status = read(now);
+    FabricStatus status;
+    try {
+      status = read(now);
+    } catch (AuditUnavailableException unavailable) {
+      // The alerts must not depend on the database.
+      var _ = diagnostics.apply(new DiagnosticsRequest.Health(HealthInputs.NONE, Time.REFRESHED));
+      throw unavailable;
+    }
     long pause = PAUSE_FACTOR * Duration.between(now, Instant.now()).toMillis();
     var evaluated = EvaluatedStatus.of(status, Time.REFRESHED, diagnostics);
 
@@ -110,6 +116,7 @@ record HealthMonitor(
     }
     var since = new HashMap<String, Instant>();
     recorded.values().forEach(since::putAll);
+    since.keySet().removeIf(desired::isExpectedOffline);
     revoker.accept(since, evaluated.health());
     var shortest = changes.isEmpty() ? MIN_INTERVAL : PROJECTION_DELAY;
     return Duration.ofMillis(Math.clamp(pause, shortest.toMillis(), MAX_INTERVAL.toMillis()));
@@ -131,9 +138,9 @@ record HealthMonitor(
         continue;
       }
       sites.computeIfAbsent(node.site(), _ -> new ArrayList<>()).add(name);
-      if (!health.isOffline()) {
+      if (!health.isOffline() && health.state() != NodeHealth.State.UNKNOWN) {
         reached.add(name);
-      } else if (node.health() != null || health.isIdleSpare()) {
+      } else if (health.isIdleSpare() || (health.isOffline() && node.health() != null)) {
         offline.add(name);
         var failed = Objects.requireNonNullElse(evaluated.lastFailure(name), now);
         lost.putIfAbsent(name, Collections.max(List.of(failed, now.minus(MAX_REPORT_DELAY))));

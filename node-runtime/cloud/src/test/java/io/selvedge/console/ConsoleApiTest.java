@@ -135,7 +135,9 @@ class ConsoleApiTest {
   void listsProblemsWorstFirstWithRemedies() throws Exception {
     var slow = Problem.warning("dns: slow upstream", "check resolv.conf").withDetails("4 s");
     console.replies.put(
-        "edge1", NodeObservation.recorded(PathHealth.HEALTHY, List.of(slow), Map.of()));
+        "edge1",
+        NodeObservation.recorded(
+            PathHealth.HEALTHY, List.of(slow), Map.of("edge2", TunnelState.HEALTHY)));
     console.health(2, HealthChange.Level.DEGRADED, "filter: rules are missing", 10);
     console.report(2, 1, TunnelStage.LOST, 10);
     console.report(0, 3, TunnelStage.LOST, 10);

@@ -387,6 +387,7 @@ final class AkkaClusterStarter implements AutoCloseable {
       authority = opened;
       statusRegistry.setIntentSource(opened::intentSource);
       statusRegistry.setIntent(opened::intent);
+      diagnostics.setAuditReader(opened::readRecordedHealth);
 
       component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
       start(component);

@@ -55,6 +55,9 @@ public interface NodeAuthority extends AutoCloseable {
    */
   List<Problem> problems();
 
+  /** Passes the audit log's observations to the diagnostics. Blocks on the database. */
+  void readRecordedHealth();
+
   /** Returns whether Kubernetes reaches each node, by name, or nothing without Kubernetes. */
   Map<String, Boolean> kubelets();
 

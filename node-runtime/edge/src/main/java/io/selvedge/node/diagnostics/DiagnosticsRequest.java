@@ -50,7 +50,7 @@ public sealed interface DiagnosticsRequest {
    * Evaluates the health of the fabric from the audit log. Only the authority on the same node can
    * send this request.
    *
-   * @param recorded the audit log's inputs; if it has no nodes, the previous ones are used
+   * @param recorded the audit log's inputs; if it has no observations, the previous ones are used
    */
   record Health(HealthInputs recorded, Time time) implements DiagnosticsRequest {
     /** The time that the inputs describe. */

@@ -88,6 +88,11 @@ public final class DiagnosticsService {
         new PodConnectionDiagnostics(statusRegistry, this.remoteNodes, nodeResolver, pairs);
   }
 
+  /** Sets the task that sends the audit log's current inputs as a request for the health. */
+  public void setAuditReader(Runnable reader) {
+    health.setAuditReader(reader);
+  }
+
   public NodeStatisticsExchange statistics() {
     return statistics;
   }

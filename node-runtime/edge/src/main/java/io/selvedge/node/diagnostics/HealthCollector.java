@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.NodeConfigDigest;
+import io.selvedge.model.Backoff;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
@@ -10,10 +11,12 @@ import io.selvedge.model.Subject;
 import io.selvedge.model.Texts;
 import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathHealth;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -42,11 +45,15 @@ final class HealthCollector {
   /** The time that a node waits at least before it reports a change. */
   private static final long MIN_REPORT_DELAY_MILLIS = 3_000;
 
-  /** The time for which a reply is valid although the audit log does not confirm it. */
+  /** The time for which a healthy reply is valid although the audit log does not confirm it. */
   private static final long UNCONFIRMED_REPLY_MILLIS = 30_000;
 
-  /** The time for which a reply is valid. The periodic checks are more frequent. */
+  /** The time for which any other reply is valid. The periodic checks are more frequent. */
   private static final long REPLY_MILLIS = 900_000;
+
+  /** The pauses between the queries of a node whose problem only a query can show. */
+  private static final Backoff RECHECKS =
+      Backoff.between(Duration.ofSeconds(5), Duration.ofMinutes(5));
 
   private final StatusRegistry status;
   private final RemoteNodeClient remoteNodes;
@@ -54,26 +61,40 @@ final class HealthCollector {
   private final Supplier<Map<String, Boolean>> kubelets;
   private final Map<String, Reply> replies = new ConcurrentHashMap<>();
   private volatile HealthInputs recorded = HealthInputs.NONE;
+  private volatile Runnable auditReader = () -> {};
 
   /** A reply, with what the audit log had for its node at that time. */
-  private record Reply(NodeObservation observed, @Nullable NodeObservation recorded, long millis) {
+  private record Reply(
+      NodeObservation observed, @Nullable NodeObservation recorded, long millis, Backoff recheck) {
 
     boolean isValid() {
-      boolean confirmed =
-          recorded != null
-              && observed.current()
-              && observed.health() == recorded.health()
-              && observed.tunnels().equals(recorded.tunnels());
-      return MonotonicClock.nowMillis() - millis
-          < (confirmed || hasFailed() ? REPLY_MILLIS : UNCONFIRMED_REPLY_MILLIS);
+      boolean confirmed = recorded != null && isConfirmedBy(recorded);
+      return age() < (confirmed || needsRecheck() ? REPLY_MILLIS : UNCONFIRMED_REPLY_MILLIS);
+    }
+
+    private boolean isConfirmedBy(NodeObservation other) {
+      return observed.health() == other.health() && observed.tunnels().equals(other.tunnels());
+    }
+
+    /** Returns whether the reply has a problem whose end the audit log would not show. */
+    boolean needsRecheck() {
+      var policy = observed.measured().networkPolicy();
+      boolean isRecorded = recorded != null && observed.health() == recorded.health();
+      return !observed.current()
+          || (policy != null && policy.state().equals("waiting"))
+          || (observed.health() != PathHealth.HEALTHY && !isRecorded)
+          || observed.problems().stream()
+              .anyMatch(each -> each.code().equals(LocalNodeHealth.EDGES_FAULT));
+    }
+
+    long age() {
+      return MonotonicClock.nowMillis() - millis;
     }
 
     /** Returns null if the audit log has something newer than this reply. */
     @Nullable Reply after(@Nullable NodeObservation latest) {
-      boolean isNewest =
-          Objects.equals(latest, recorded)
-              || MonotonicClock.nowMillis() - millis < MIN_REPORT_DELAY_MILLIS;
-      return isNewest ? new Reply(observed, latest, millis) : null;
+      boolean isNewest = Objects.equals(latest, recorded) || age() < MIN_REPORT_DELAY_MILLIS;
+      return isNewest ? new Reply(observed, latest, millis, recheck) : null;
     }
 
     boolean hasFailed() {
@@ -98,7 +119,7 @@ final class HealthCollector {
     if (request.time() == DiagnosticsRequest.Health.Time.PAST) {
       return HealthModel.evaluate(inputs.withLabels(status.intent()));
     }
-    if (!inputs.nodes().isEmpty()) {
+    if (!inputs.observations().isEmpty()) {
       recorded = inputs;
       for (var name : replies.keySet()) {
         replies.computeIfPresent(name, (_, reply) -> reply.after(inputs.observations().get(name)));
@@ -107,15 +128,30 @@ final class HealthCollector {
     if (request.time() == DiagnosticsRequest.Health.Time.PRESENT) {
       return evaluate(state, Map.of());
     }
-    var health = query(state, new QueryDeadline(null), this::needsRefresh);
+    var edges = limit(state, this::needsRefresh);
+    var deadline = new QueryDeadline(DiagnosticsRequest.MAX_TIMEOUT_MILLIS);
+    var health =
+        query(state, deadline, node -> node.isConnectorOrAuthority() || edges.contains(node));
     status.publish(health.summary());
     return health;
   }
 
-  /** An edge is queried once for the fix of a recorded fault, and again after a failed query. */
+  /** A node is queried once for the fix of a recorded fault, and repeatedly for other problems. */
   private boolean needsRefresh(NodeGrant node) {
     var reply = replies.get(node.name());
-    return node.isConnectorOrAuthority() || (reply == null ? hasFault(node) : reply.hasFailed());
+    return reply == null
+        ? hasFault(node)
+        : reply.needsRecheck() && reply.age() > reply.recheck().pause().toMillis();
+  }
+
+  private static Set<NodeGrant> limit(ViewAndPlan state, Predicate<NodeGrant> selected) {
+    var nodes = state.view().nodeGrants().filter(selected);
+    return nodes.limit(MAX_QUERIED_EDGES).collect(Collectors.toSet());
+  }
+
+  /** Sets the task that passes the audit log's current inputs to {@link #evaluate}. */
+  void setAuditReader(Runnable reader) {
+    auditReader = reader;
   }
 
   private boolean hasFault(NodeGrant node) {
@@ -129,11 +165,10 @@ final class HealthCollector {
   FabricHealth check(ViewAndPlan state, QueryDeadline deadline, Set<String> named) {
     var view = state.view();
     boolean large = view.grants().size() - view.cloudGrants().size() > MAX_QUERIED_EDGES;
-    var faulty =
-        view.nodeGrants()
-            .filter(this::hasFault)
-            .limit(MAX_QUERIED_EDGES)
-            .collect(Collectors.toSet());
+    if (large) {
+      auditReader.run();
+    }
+    var faulty = limit(state, this::hasFault);
     return query(
         state,
         deadline,
@@ -142,7 +177,7 @@ final class HealthCollector {
 
   private FabricHealth query(
       ViewAndPlan state, QueryDeadline deadline, Predicate<NodeGrant> selected) {
-    var before = recorded.observations();
+
     var queried =
         DiagnosticsService.visibleNodes(state).stream()
             .filter(node -> !node.equals(state.self()))
@@ -154,28 +189,30 @@ final class HealthCollector {
         .forEach(each -> answers.put(each.getKey(), each.getValue()));
     deadline
         .pending()
-        .forEach(name -> answers.put(name, NodeObservation.noResponse("has not responded yet")));
-    answers.replaceAll((name, answer) -> answer.completedWith(before.get(name)));
+        .forEach(name ->
+            answers.put(
+                name,
+                NodeObservation.noResponse("has not responded yet")
+                    .completedWith(recorded.observations().get(name))));
+    return evaluate(state, answers);
+  }
 
-    var health = evaluate(state, answers);
-    for (var node : health.nodes()) {
-      var answer = answers.get(node.node());
-      if (answer == null) {
-        continue;
-      }
-      var kept = answer.source() == Source.QUERY ? answer.from(Source.RECORD) : answer;
-      // The failed query of an offline node must not hide its return.
-      boolean isReachable = node.responded() || node.state() == NodeHealth.State.UNKNOWN;
-      replies.compute(
-          node.node(),
-          (name, _) ->
-              isReachable ? new Reply(kept, before.get(name), MonotonicClock.nowMillis()) : null);
-    }
-    return health;
+  private NodeObservation store(String node, NodeObservation answer) {
+    var before = recorded.observations().get(node);
+    var complete = answer.completedWith(before);
+    var kept = answer.source() == Source.QUERY ? complete.from(Source.RECORD) : complete;
+    replies.compute(
+        node,
+        (_, last) -> {
+          var recheck = last != null && last.needsRecheck() ? last.recheck().doubled() : RECHECKS;
+          return new Reply(kept, before, MonotonicClock.nowMillis(), recheck);
+        });
+    return complete;
   }
 
   private CompletionStage<Map.Entry<String, NodeObservation>> query(
       ViewAndPlan state, Subject node) {
+    var name = DiagnosticsService.name(state, node);
     var request = new PeerRequest.Check(NodeConfigDigest.of(state.view(), node));
     return remoteNodes
         .query(
@@ -183,9 +220,9 @@ final class HealthCollector {
             node,
             request,
             NodeObservation.class,
-            reply -> reply.from(Source.QUERY),
+            NodeObservation::sanitized,
             NodeObservation::noResponse)
-        .thenApply(reply -> Map.entry(DiagnosticsService.name(state, node), reply));
+        .thenApply(reply -> Map.entry(name, store(name, reply)));
   }
 
   private FabricHealth evaluate(ViewAndPlan state, Map<String, NodeObservation> answers) {
@@ -216,7 +253,14 @@ final class HealthCollector {
           view.members(name).stream().flatMap(node -> Stream.ofNullable(view.nodeGrant(node)));
       communities.put(name, members.map(NodeGrant::name).toList());
     }
-    return HealthModel.evaluate(inputs.withLabels(status.intent())).with(clusters, communities);
+    var health = HealthModel.evaluate(inputs.withLabels(status.intent()));
+    for (var node : health.nodes()) {
+      // The failed query of an unreachable node must not hide its return.
+      if (node.state() != NodeHealth.State.UNKNOWN) {
+        replies.computeIfPresent(node.node(), (_, reply) -> reply.hasFailed() ? null : reply);
+      }
+    }
+    return health.with(clusters, communities);
   }
 
   /** Returns the nodes that have joined, and the declared nodes that should join. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,6 +32,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +83,11 @@ public final class HealthModel {
   /** The peers to which each node has an unhealthy tunnel that no cause explains yet. */
   private final SortedMap<String, SortedSet<String>> unexplained = new TreeMap<>();
 
+  /**
+   * Each node's description of a failed or relayed tunnel, by the names of the node and its peer.
+   */
+  private final Map<List<String>, Problem> evidence = new HashMap<>();
+
   private final Map<Problem, Cause> causes = new LinkedHashMap<>();
 
   /** The first error of each node, or the problem that hides the node. */
@@ -90,11 +97,13 @@ public final class HealthModel {
   private final Map<String, Cause> trafficCause = new HashMap<>();
 
   private final Map<String, State> states = new HashMap<>();
-  private final List<Problem> rejections;
+  private final Set<Problem> rejections;
+  private final Map<String, List<Problem>> rejectionsBySubject;
 
   private HealthModel(HealthInputs inputs) {
     this.inputs = inputs;
-    this.rejections = new ArrayList<>(inputs.rejections());
+    this.rejections = new LinkedHashSet<>(inputs.rejections());
+    this.rejectionsBySubject = rejections.stream().collect(Collectors.groupingBy(Problem::subject));
     inputs.nodes().forEach(node -> nodes.put(node.name(), node));
     var found = new NodeContacts(inputs, nodes);
     for (var node : nodes.keySet()) {
@@ -106,21 +115,27 @@ public final class HealthModel {
         observed.put(node, inputs.observations().get(node));
       }
     }
-    observed.forEach((node, observation) ->
-        observation
-            .tunnels()
-            .forEach((peer, state) -> {
-              addTunnelEnd(node, peer, state);
-              addTunnelEnd(peer, node, state);
-            }));
+    observed.forEach((node, observation) -> {
+      found
+          .tunnels(node)
+          .forEach((peer, state) -> {
+            addTunnelEnd(node, peer, state);
+            addTunnelEnd(peer, node, state);
+          });
+      for (var problem : observation.problems()) {
+        if (NodeObservation.describesTunnel(problem)) {
+          evidence.put(List.of(node, problem.subject().replace("nodes/", "")), problem);
+        }
+      }
+    });
   }
 
   public static FabricHealth evaluate(HealthInputs inputs) {
     var model = new HealthModel(inputs);
     inputs.problems().forEach(problem -> model.cause(problem).namesNodes = true);
     model.observed.forEach(model::addOwnProblems);
-    model.addLostNodes(node -> !model.is(node, EDGE));
-    model.addLostNodes(node -> model.is(node, EDGE));
+    model.addLostNodes(node -> !model.is(node, EDGE), null);
+    model.addLostNodes(node -> model.is(node, EDGE), model.causeOfAllOutages());
     model.explainTunnels();
     model.blameNodesWithoutWorkingTunnel();
     model.groupRemainingTunnels();
@@ -130,9 +145,7 @@ public final class HealthModel {
   }
 
   private void addTunnelEnd(String node, String peer, TunnelState state) {
-    if (node.equals(peer)) {
-      return;
-    }
+
     tunnels
         .computeIfAbsent(node, _ -> new HashMap<>())
         .merge(peer, state, BinaryOperator.minBy(Comparator.naturalOrder()));
@@ -173,16 +186,24 @@ public final class HealthModel {
     }
   }
 
-  /** Returns whether the cause of a node's problem may be on another node. */
+  /** Returns whether another problem may be the cause of a node's problem. */
   private static boolean isSymptom(Problem problem) {
     return NodeObservation.describesTunnel(problem)
         || problem.code().equals(LocalNodeHealth.ISOLATED)
-        || problem.code().equals(LocalNodeHealth.EDGES_FAULT);
+        || problem.code().equals(LocalNodeHealth.EDGES_FAULT)
+        || isUnexplained(problem);
+  }
+
+  private static boolean isUnexplained(Problem fault) {
+    return fault.isError()
+        && fault.message().endsWith(UNKNOWN_CAUSE)
+        && !LocalNodeHealth.stopsTraffic(fault)
+        && !NodeObservation.describesTunnel(fault)
+        && !fault.code().equals(LocalNodeHealth.ISOLATED);
   }
 
   /** Adds the nodes without a valid observation. The outages of a site are one problem. */
-  private void addLostNodes(Predicate<String> selected) {
-    var connectorsCause = causeOnAllConnectors();
+  private void addLostNodes(Predicate<String> selected, @Nullable Cause commonCause) {
     var outages = new LinkedHashMap<List<Object>, List<String>>();
     for (var node : nodes.values()) {
       var name = node.name();
@@ -203,8 +224,8 @@ public final class HealthModel {
       } else if (node.is(Trait.NOT_JOINED) && !mayBeOffline(node)) {
         var reason = takeRejection(name).withCode(FabricProblem.NOT_JOINED);
         hide(name, blame(name, reason)).namesNodes = true;
-      } else if (connectorsCause != null && node.is(EDGE)) {
-        hide(name, connectorsCause).affected.add(name);
+      } else if (commonCause != null && !node.is(Trait.NOT_JOINED)) {
+        hide(name, commonCause).affected.add(name);
       } else if (contact == Contact.UNRESPONSIVE) {
         hide(name, blame(name, silence(name)));
       } else {
@@ -218,6 +239,7 @@ public final class HealthModel {
     var edgesBySite = new HashMap<String, Integer>();
     nodes.values().stream()
         .filter(node -> node.is(EDGE))
+        .filter(node -> !node.is(Trait.SPARE) || state(node.name()) != State.OFFLINE)
         .forEach(node -> edgesBySite.merge(node.site(), 1, Integer::sum));
     for (var lost : outages.values()) {
       var site = node(lost.getFirst()).site();
@@ -234,7 +256,7 @@ public final class HealthModel {
 
   /** Removes and returns the authority's explanation of why a node has not joined. */
   private Problem takeRejection(String node) {
-    var own = rejections.stream().filter(each -> each.subject().equals("nodes/" + node));
+    var own = rejectionsBySubject.getOrDefault("nodes/" + node, List.of()).stream();
     var reason =
         own.filter(each -> each.code().equals(FabricProblem.NOT_JOINED) || each.isError())
             .findFirst();
@@ -267,7 +289,9 @@ public final class HealthModel {
     if (contacts.get(first) == Contact.THROUGH_PEER) {
       problem =
           Problem.error(
-                  subject + " reaches other edges, but no connector" + UNKNOWN_CAUSE,
+                  subject
+                      + " answered its peers' last probes, but reaches no connector"
+                      + UNKNOWN_CAUSE,
                   "run 'selvedge doctor' on " + first)
               .withCode(FabricProblem.DISCONNECTED);
     } else if (lost.stream().allMatch(node -> is(node, Trait.EXPECTED_OFFLINE))) {
@@ -303,6 +327,33 @@ public final class HealthModel {
             && observed.keySet().stream().anyMatch(node -> is(node, EDGE)));
   }
 
+  /** Returns the problem that explains why the cloud reaches no edge at all, or else null. */
+  private @Nullable Cause causeOfAllOutages() {
+    var known = causeOnAllConnectors();
+    var edges = nodes.values().stream().filter(node -> node.is(EDGE)).toList();
+    if (known != null
+        || edges.stream().anyMatch(edge -> contacts.get(edge.name()) == Contact.CONNECTED)
+        || connectors.stream().anyMatch(node -> reachesPeer(node, peer -> is(peer, EDGE)))) {
+      return known;
+    }
+    var unusual = EnumSet.of(Trait.SPARE, Trait.EXPECTED_OFFLINE, Trait.NOT_JOINED);
+    var sites =
+        edges.stream()
+            .filter(edge -> Collections.disjoint(edge.traits(), unusual))
+            .filter(edge -> contacts.get(edge.name()) != Contact.UNRESPONSIVE)
+            .map(HealthInputs.Node::site);
+    if (sites.distinct().count() < 2) {
+      return null;
+    }
+    var problem =
+        Problem.error(
+            "no site reaches a connector" + UNKNOWN_CAUSE,
+            "check the public addresses of the connectors, and the firewall in front of them");
+    var cause = cause(problem.withCode(FabricProblem.DISCONNECTED).withSubject("fabric"));
+    cause.namesNodes = true;
+    return cause;
+  }
+
   /** Returns the problem of a connector if each has one and none reaches an edge, or else null. */
   private @Nullable Cause causeOnAllConnectors() {
     boolean allFailed =
@@ -324,7 +375,7 @@ public final class HealthModel {
     var relayCause =
         connectors.stream()
             .map(trafficCause::get)
-            .filter(cause -> cause != null && cause.problem.code().equals(LocalNodeHealth.FIREWALL))
+            .filter(cause -> cause != null && cause.problem.message().contains("relayed traffic"))
             .findFirst()
             .orElse(causeOnAllConnectors());
     // An offline node comes first, because a fault on its peer may not affect this tunnel.
@@ -434,6 +485,17 @@ public final class HealthModel {
         mainCause.putIfAbsent(node, blame(node, noEdges));
       }
     }
+    for (var fault : observation.problems()) {
+      if (isUnexplained(fault) && !fault.equals(noEdges)) {
+        var cause = mainCause.get(node);
+        if (cause == null) {
+          states.put(node, State.DEGRADED);
+          mainCause.put(node, blame(node, fault));
+        } else {
+          cause.details.add(node + ": " + fault.message());
+        }
+      }
+    }
     if (!observation.current() && !mainCause.containsKey(node)) {
       var outdated =
           Problem.error("the latest records are not applied yet", "wait a few seconds")
@@ -448,14 +510,13 @@ public final class HealthModel {
 
   /** Adds one warning for the tunnels that share a node, and have fallen back to the relay. */
   private void groupRelayedTunnels() {
-    observed.forEach((node, observation) -> {
-      for (var problem : observation.problems()) {
-        var peer = problem.subject().replace("nodes/", "");
-        if (problem.code().equals(NodeObservation.RELAYED)
-            && tunnelState(node, peer) == TunnelState.HEALTHY) {
-          unexplained.computeIfAbsent(node, _ -> new TreeSet<>()).add(peer);
-          unexplained.computeIfAbsent(peer, _ -> new TreeSet<>()).add(node);
-        }
+    evidence.forEach((ends, problem) -> {
+      var node = ends.getFirst();
+      var peer = ends.getLast();
+      if (problem.code().equals(NodeObservation.RELAYED)
+          && tunnelState(node, peer) == TunnelState.HEALTHY) {
+        unexplained.computeIfAbsent(node, _ -> new TreeSet<>()).add(peer);
+        unexplained.computeIfAbsent(peer, _ -> new TreeSet<>()).add(node);
       }
     });
     for (var node : List.copyOf(unexplained.keySet())) {
@@ -490,8 +551,8 @@ public final class HealthModel {
         unexplained.computeIfPresent(
             from, (_, all) -> all.remove(to) && all.isEmpty() ? null : all);
         // With a known cause, the symptoms would only mislead.
-        var symptom = cause.nodes.isEmpty() || cause.namesNodes ? evidence(from, to) : null;
-        if (symptom != null && !cause.problem.code().endsWith("-offline")) {
+        var symptom = evidence(from, to);
+        if (symptom != null && NodeObservation.describesTunnel(cause.problem)) {
           cause.details.add("from %s to %s: %s".formatted(from, to, symptom.message()));
         }
       }
@@ -550,7 +611,7 @@ public final class HealthModel {
         nodes.keySet().stream().map(this::health).toList(),
         bySite.entrySet().stream().map(each -> site(each.getKey(), each.getValue())).toList(),
         problems,
-        rejections,
+        List.copyOf(rejections),
         List.of(),
         Map.of());
   }
@@ -585,7 +646,7 @@ public final class HealthModel {
     var cause = state(node) == State.HEALTHY ? null : mainCause.get(node);
     var peers =
         tunnelsOf(node).keySet().stream()
-            .filter(peer -> observation != null && state(peer) != State.OFFLINE)
+            .filter(peer -> observation != null && !isOutage(peer))
             .sorted()
             .toList();
     return new NodeHealth(
@@ -608,6 +669,12 @@ public final class HealthModel {
     return new FabricHealth.Site(name, health, members.size() - absent, members);
   }
 
+  /** Returns whether a node is offline for reasons of its own. */
+  private boolean isOutage(String node) {
+    var cause = mainCause.get(node);
+    return state(node) == State.OFFLINE && cause != null && cause.nodes.contains(node);
+  }
+
   private State state(String node) {
     return states.getOrDefault(node, State.HEALTHY);
   }
@@ -621,8 +688,7 @@ public final class HealthModel {
   }
 
   private @Nullable Problem evidence(String node, String peer) {
-    var observation = observed.get(node);
-    return observation == null ? null : observation.problemWith(peer);
+    return evidence.get(List.of(node, peer));
   }
 
   private @Nullable Problem problem(String node, String code) {

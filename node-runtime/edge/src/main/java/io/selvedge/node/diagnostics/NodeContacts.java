@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The first step of {@link HealthModel}, which decides which nodes are running, and thus whose
@@ -44,23 +45,49 @@ final class NodeContacts {
   /** The number of each node's tunnels that are down, and worse than the node has reported. */
   private final Map<String, Integer> unnoticedFailures = new HashMap<>();
 
-  private final boolean anyConnectorRuns;
+  /** The nodes that a connector reached before it stopped responding to queries. */
+  private final Set<String> possiblyReached = new HashSet<>();
+
+  private final Map<String, Map<String, TunnelState>> tunnels = new HashMap<>();
 
   NodeContacts(HealthInputs inputs, Map<String, HealthInputs.Node> nodes) {
     this.inputs = inputs;
     this.nodes = nodes;
+    inputs
+        .observations()
+        .forEach((node, observed) -> {
+          var credible = new HashMap<>(observed.tunnels());
+          credible.entrySet().removeIf(each -> !isCredible(node, each.getKey(), each.getValue()));
+          tunnels.put(node, credible);
+        });
     nodes.keySet().stream()
         .filter(node -> !has(node, Source.NO_RESPONSE))
         .forEach(this::countUnnoticed);
     nodes.keySet().stream()
         .filter(node -> has(node, Source.QUERY) || isRunningConnector(node))
         .forEach(this::addRunning);
-    anyConnectorRuns = running.stream().anyMatch(node -> is(node, Trait.CONNECTOR));
+
     for (var node : List.copyOf(reachedByCloud)) {
       if (has(node, Source.RECORD)) {
         addRunning(node);
+      } else if (has(node, Source.NO_RESPONSE) && is(node, Trait.CONNECTOR)) {
+        tunnels(node).keySet().stream()
+            .filter(peer -> state(node, peer).passesTraffic())
+            .forEach(possiblyReached::add);
       }
     }
+  }
+
+  /** An edge must not be able to report on other edges that are not its peers. */
+  private boolean isCredible(String node, String peer, TunnelState state) {
+    if (node.equals(peer)) {
+      return false;
+    }
+    if (!is(node, Trait.EDGE) || !is(peer, Trait.EDGE)) {
+      return true;
+    }
+    var other = inputs.observations().get(peer);
+    return other == null ? !state.passesTraffic() : other.tunnels().containsKey(node);
   }
 
   Contact of(String node) {
@@ -82,10 +109,14 @@ final class NodeContacts {
         || inputs.outages().containsKey(node)
         || is(node, Trait.SPARE)
         || is(node, Trait.NOT_JOINED)) {
-      return Contact.OFFLINE;
+      return possiblyReached.contains(node) ? Contact.UNRESPONSIVE : Contact.OFFLINE;
     }
-    // Without any connector, a report that still shows a working tunnel to one is outdated.
-    boolean isOutdated = !anyConnectorRuns && hasTunnel(node, Trait.CONNECTOR, TunnelState.HEALTHY);
+    // A report is outdated if it shows working tunnels only to connectors that have stopped.
+    var connectors = connectorsOf(node, TunnelState::passesTraffic);
+    boolean isOutdated =
+        !connectors.isEmpty()
+            && connectors.stream()
+                .noneMatch(each -> running.contains(each) || reachedByCloud.contains(each));
     return has(node, Source.RECORD) && !isOutdated ? Contact.CONNECTED : Contact.UNRESPONSIVE;
   }
 
@@ -115,11 +146,8 @@ final class NodeContacts {
     running.add(node);
     tunnels(node)
         .forEach((peer, state) -> {
-          // An edge must not be able to speak for nodes that are not its peers.
-          if (state.passesTraffic() && !is(node, Trait.EDGE)) {
-            reachedByCloud.add(peer);
-          } else if (state.passesTraffic() && tunnels(peer).containsKey(node)) {
-            reachedByEdge.add(peer);
+          if (state.passesTraffic()) {
+            (is(node, Trait.EDGE) ? reachedByEdge : reachedByCloud).add(peer);
           } else if (state.isDown()) {
             unreached.add(peer);
           }
@@ -134,23 +162,25 @@ final class NodeContacts {
     boolean knowsCause =
         Objects.requireNonNull(inputs.observations().get(node)).problems().stream()
             .anyMatch(LocalNodeHealth::stopsTraffic);
-    boolean canReport =
-        !inputs.outages().containsKey(node) && hasTunnel(node, Trait.CONNECTOR, TunnelState.DOWN);
-    return !unnoticedFailures.containsKey(node) && (knowsCause || canReport);
+    boolean canReport = !connectorsOf(node, TunnelState.DOWN::equals).isEmpty();
+    return unreached.contains(node)
+        && !unnoticedFailures.containsKey(node)
+        && (knowsCause || canReport);
   }
 
-  private boolean hasTunnel(String node, Trait peerTrait, TunnelState state) {
-    return tunnels(node).entrySet().stream()
-        .anyMatch(each -> each.getValue() == state && is(each.getKey(), peerTrait));
+  private List<String> connectorsOf(String node, Predicate<TunnelState> selected) {
+    return tunnels(node).keySet().stream()
+        .filter(peer -> is(peer, Trait.CONNECTOR) && selected.test(state(node, peer)))
+        .toList();
   }
 
   private TunnelState state(String node, String peer) {
     return tunnels(node).getOrDefault(peer, TunnelState.HEALTHY);
   }
 
-  private Map<String, TunnelState> tunnels(String node) {
-    var observed = inputs.observations().get(node);
-    return observed == null ? Map.of() : observed.tunnels();
+  /** Returns the credible states of a node's tunnels, by peer name. */
+  Map<String, TunnelState> tunnels(String node) {
+    return tunnels.getOrDefault(node, Map.of());
   }
 
   private boolean has(String node, Source source) {
@@ -158,7 +188,7 @@ final class NodeContacts {
     return observed != null && observed.source() == source;
   }
 
-  boolean is(String name, Trait trait) {
+  private boolean is(String name, Trait trait) {
     var node = nodes.get(name);
     return node != null && node.is(trait);
   }

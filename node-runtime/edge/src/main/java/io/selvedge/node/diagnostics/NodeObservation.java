@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,10 @@ public record NodeObservation(
 
   /** The length of a tunnel's JSON without the name of the peer. */
   private static final int CHARS_PER_TUNNEL = 14;
+
+  /** The codes of a node's errors. They become labels of metrics, and select alerts. */
+  public static final Pattern NODE_CODE =
+      Pattern.compile("(?!cluster\\b|not-joined|[a-z]*-offline)[a-z][a-z0-9-]{0,31}");
 
   /** The origin of an observation. */
   public enum Source {
@@ -190,7 +195,26 @@ public record NodeObservation(
             problems.stream().filter(Problem::isError).limit(MAX_PROBLEMS),
             problems.stream().filter(each -> !each.isError()).limit(MAX_PROBLEMS));
     return new NodeObservation(
-        source, current, health, first.toList(), kept, chars > MAX_TUNNEL_CHARS, measured);
+        source,
+        current,
+        health,
+        first.toList(),
+        kept,
+        truncated || chars > MAX_TUNNEL_CHARS,
+        measured);
+  }
+
+  /** Returns the untrusted reply of a node, without the codes that only the model may use. */
+  NodeObservation sanitized() {
+    var checked =
+        problems.stream()
+            .map(each ->
+                each.isError() && !NODE_CODE.matcher(each.code()).matches()
+                    ? each.withCode("fault")
+                    : each);
+    return new NodeObservation(
+            Source.QUERY, current, health, checked.toList(), tunnels, truncated, measured)
+        .shortened();
   }
 
   public NodeObservation from(Source origin) {
@@ -205,15 +229,6 @@ public record NodeObservation(
     var all = new HashMap<>(recorded.tunnels);
     all.putAll(tunnels);
     return new NodeObservation(source, current, health, problems, all, false, measured);
-  }
-
-  /** Returns the node's description of its tunnel to a peer, or null if it has none. */
-  @Nullable Problem problemWith(String peer) {
-    var subject = "nodes/" + peer;
-    return problems.stream()
-        .filter(each -> describesTunnel(each) && each.subject().equals(subject))
-        .findFirst()
-        .orElse(null);
   }
 
   static boolean describesTunnel(Problem problem) {

@@ -130,7 +130,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                 failure.getCause() instanceof IllegalStateException notSent
                     ? "cannot be queried: " + notSent.getMessage()
                     : healthy
-                        ? "is not responding, although its tunnel works"
+                        ? "is not responding, although its pods answered the last probe"
                         : "is not responding"));
   }
 

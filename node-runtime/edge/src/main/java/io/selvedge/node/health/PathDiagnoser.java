@@ -323,7 +323,8 @@ final class PathDiagnoser {
         return new Fault(
             FailureStage.NODE,
             Problem.error(
-                "failed to send probes from %s".formatted(probeTarget.from().source()),
+                "probes from %s do not reach this host".formatted(probeTarget.from().source())
+                    + Problem.UNKNOWN_CAUSE,
                 "run '%s' to see why".formatted(routeCommand(probeTarget))),
             false);
       }

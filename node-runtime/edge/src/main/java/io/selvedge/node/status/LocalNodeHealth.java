@@ -37,8 +37,6 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
   /** The code for a node that has not applied a plan or probed a connector yet. */
   public static final String STARTING = "starting";
 
-  public static final String FIREWALL = "firewall";
-
   /** The codes of the faults that can break tunnels. */
   private static final Pattern STOPS_TRAFFIC =
       Pattern.compile(
@@ -89,7 +87,9 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
       blockedTraffic(tunnels.values(), disconnected).ifPresent(problems::add);
     }
     if (!problems.isEmpty()) {
-      problems.sort(Comparator.comparing(each -> !stopsTraffic(each)));
+      problems.sort(
+          Comparator.comparing((Problem each) -> !stopsTraffic(each))
+              .thenComparing(each -> each.message().endsWith(Problem.UNKNOWN_CAUSE)));
       boolean down =
           !tunnels.isEmpty()
               && tunnels.values().stream().noneMatch(LocalNodeHealth::passesTraffic)

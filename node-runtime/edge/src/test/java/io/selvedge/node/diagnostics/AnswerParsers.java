@@ -14,7 +14,7 @@ public final class AnswerParsers {
     var _ = PeerRequest.parse(text);
     var tree = Json.parseUntrusted(text);
     try {
-      var reply = Json.fromTree(tree, NodeObservation.class).from(NodeObservation.Source.QUERY);
+      var reply = Json.fromTree(tree, NodeObservation.class).sanitized();
       var nodes =
           List.of(
               HealthInputs.Node.of("a", "a", List.of("edge")),

@@ -15,7 +15,9 @@ import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.paths.PathHealth;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -170,7 +172,8 @@ class HealthModelTest {
   @Test
   void failsIfNoEdgeIsOnlineUnlessThatIsExpected() {
     EDGES.forEach(edge -> fabric.switchOff(edge).recordOutage(edge, SINCE));
-    assertThat(fabric.health().firstError()).contains("is offline");
+    assertThat(onlyProblem().message())
+        .isEqualTo("no site reaches a connector; the cause is unknown");
 
     EDGES.forEach(edge -> fabric.mark(edge, Trait.EXPECTED_OFFLINE));
     assertThat(fabric.health().firstError()).isEmpty();
@@ -196,7 +199,68 @@ class HealthModelTest {
 
     fabric.end("c2", "e3", MISSING).source("e3", Source.NO_RESPONSE);
     assertThat(unhealthy()).containsExactly("e3 degraded");
-    assertThat(onlyProblem().message()).contains("reaches other edges, but no connector");
+    assertThat(onlyProblem().message()).contains("but reaches no connector");
+  }
+
+  @Test
+  void doesNotCallEdgeOfflineBecauseItsConnectorMissedAQuery() {
+    fabric.add("c2", "c2", Trait.CONNECTOR, "c").add("e4", "van", Trait.EDGE, "c", "c2");
+    fabric.tunnel("c", "e4", MISSING).source("e4", Source.RECORD).source("c2", Source.NO_RESPONSE);
+
+    assertThat(unhealthy()).containsExactly("c2 unknown", "e4 unknown");
+  }
+
+  @Test
+  void distrustsTheLastReportOfAnEdgeWhoseOnlyConnectorHasStopped() {
+    fabric.add("c2", "c2", Trait.CONNECTOR, "c").add("e4", "van", Trait.EDGE, "c2");
+    fabric.source("e4", Source.RECORD).source("c2", Source.NO_RESPONSE).end("c", "c2", MISSING);
+
+    assertThat(unhealthy()).containsExactly("c2 offline", "e4 unknown");
+  }
+
+  @Test
+  void endsTheOutageOfAnEdgeThatReportsItsBrokenTunnels() {
+    breakTunnels("e3");
+    fabric.recordOutage("e3", SINCE).source("e3", Source.RECORD);
+
+    assertThat(unhealthy()).containsExactly("e3 down");
+  }
+
+  @Test
+  void continuesTheOutageOfAnEdgeWithAnOldFaultWhileTheConnectorRestarts() {
+    fabric.problem("e3", PathHealth.DEGRADED, FIREWALL).source("e3", Source.RECORD);
+    fabric.recordOutage("e3", SINCE);
+    fabric.peers("e3").forEach(peer -> fabric.end(peer, "e3", NodeObservation.TunnelState.UNKNOWN));
+
+    assertThat(unhealthy()).containsExactly("e3 offline");
+  }
+
+  @Test
+  void countsFaultWithUnknownCauseUnderAnotherProblemOfItsNode() {
+    fabric.problem("e3", PathHealth.DEGRADED, Problem.symptom("DNS fails").withCode("pod-dns"));
+    assertThat(onlyProblem().code()).isEqualTo("pod-dns");
+
+    breakTunnels("e3");
+    assertThat(onlyProblem().details()).contains("e3: DNS fails; the cause is unknown");
+  }
+
+  @Test
+  void toleratesForgedReply() {
+    var forged =
+        NodeObservation.recorded(
+            PathHealth.DEGRADED,
+            List.of(
+                Problem.error("so").withCode("relayed").withSubject("x"),
+                Problem.error("so").withCode("cluster")),
+            Map.of("x", HEALTHY, "e1", DOWN));
+    var observations = new HashMap<>(fabric.inputs().observations());
+    observations.put("e1", forged.sanitized());
+
+    var health =
+        HealthModel.evaluate(
+            HealthInputs.recorded(fabric.inputs().nodes(), observations, Map.of()));
+
+    assertThat(health.problems()).map(FabricProblem::code).containsExactly("fault", "relayed");
   }
 
   @Test
