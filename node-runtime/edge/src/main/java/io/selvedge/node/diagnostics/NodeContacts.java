@@ -87,7 +87,9 @@ final class NodeContacts {
       return true;
     }
     var other = inputs.observations().get(peer);
-    return other == null ? !state.passesTraffic() : other.tunnels().containsKey(node);
+    return other == null || other.tunnels().isEmpty()
+        ? !state.passesTraffic()
+        : other.tunnels().containsKey(node);
   }
 
   Contact of(String node) {
