@@ -21,7 +21,6 @@ import org.cyclonedx.exception.GeneratorException;
 import org.cyclonedx.generators.BomGeneratorFactory;
 import org.cyclonedx.model.Bom;
 import org.cyclonedx.model.Component;
-import org.cyclonedx.model.Component.Type;
 import org.cyclonedx.model.LicenseChoice;
 import org.cyclonedx.model.Metadata;
 import org.cyclonedx.model.license.Expression;
@@ -56,13 +55,14 @@ final class Sbom {
           }
           var suffix = classifier == null ? "" : "-" + classifier;
           jars.put(
-              each.group(2) + "-" + each.group(4) + suffix + ".jar", component(Type.LIBRARY, purl));
+              each.group(2) + "-" + each.group(4) + suffix + ".jar",
+              component(Component.Type.LIBRARY, purl));
         });
   }
 
   /** Writes the SBOM of a container image. */
   void write(Path file, String image, String version, List<Path> layers) throws IOException {
-    writeDocument(file, Type.CONTAINER, image, version, componentsIn(layers, version));
+    writeDocument(file, Component.Type.CONTAINER, image, version, componentsIn(layers, version));
   }
 
   /** Writes the SBOM of an unpacked archive or package, with its Java runtime if it has one. */
@@ -73,9 +73,9 @@ final class Sbom {
       var release = new Properties();
       release.load(new StringReader(Files.readString(runtime)));
       var java = release.getProperty("JAVA_VERSION", "").replace("\"", "");
-      components.add(component(Type.PLATFORM, purl("generic", "openjdk", java)));
+      components.add(component(Component.Type.PLATFORM, purl("generic", "openjdk", java)));
     }
-    writeDocument(file, Type.APPLICATION, name, version, components);
+    writeDocument(file, Component.Type.APPLICATION, name, version, components);
   }
 
   /** Writes the SBOM of the chart, which lists its images. Each is given as NAME@DIGEST. */
@@ -83,11 +83,11 @@ final class Sbom {
     var components = new ArrayList<Component>();
     for (var image : images) {
       var parts = image.split("@", 2);
-      var component = component(Type.CONTAINER, purl("oci", parts[0], parts[1]));
+      var component = component(Component.Type.CONTAINER, purl("oci", parts[0], parts[1]));
       component.setVersion(version);
       components.add(component);
     }
-    writeDocument(file, Type.APPLICATION, "selvedge-chart", version, components);
+    writeDocument(file, Component.Type.APPLICATION, "selvedge-chart", version, components);
   }
 
   private List<Component> componentsIn(List<Path> layers, String version) throws IOException {
@@ -101,7 +101,8 @@ final class Sbom {
           } else if (directory.endsWith("dist/lib")) {
             components.add(ofJar(each));
           } else if (each.endsWith("libstrongswan-selvedge-esp.so")) {
-            var plugin = component(Type.LIBRARY, purl("generic", "selvedge-esp", version));
+            var plugin =
+                component(Component.Type.LIBRARY, purl("generic", "selvedge-esp", version));
             var license = new LicenseChoice();
             license.setExpression(new Expression("GPL-2.0-or-later"));
             plugin.setLicenses(license);
@@ -109,7 +110,7 @@ final class Sbom {
           } else if (each.endsWith("go-modules")) {
             for (var module : Files.readAllLines(each)) {
               var parts = module.split("@", 2);
-              var component = component(Type.LIBRARY, parts[0], parts[1]);
+              var component = component(Component.Type.LIBRARY, parts[0], parts[1]);
               component.setPurl("pkg:golang/" + module);
               components.add(component);
             }
@@ -121,7 +122,7 @@ final class Sbom {
   }
 
   private static void writeDocument(
-      Path file, Type type, String name, String version, List<Component> components)
+      Path file, Component.Type type, String name, String version, List<Component> components)
       throws IOException {
     var metadata = new Metadata();
     metadata.setTimestamp(null); // The build is reproducible.
@@ -156,7 +157,7 @@ final class Sbom {
     var version = fields.getOrDefault("Version", "");
     var source = fields.getOrDefault("Source", name).replaceFirst(" .*", "");
     return component(
-        Type.LIBRARY,
+        Component.Type.LIBRARY,
         purl("deb", name, version)
             .withNamespace("debian")
             .withQualifier("arch", fields.get("Architecture"))
@@ -168,7 +169,7 @@ final class Sbom {
     return PackageURLBuilder.aPackageURL().withType(type).withName(name).withVersion(version);
   }
 
-  private static Component component(Type type, PackageURLBuilder purl) {
+  private static Component component(Component.Type type, PackageURLBuilder purl) {
     var component = component(type, purl.getName(), purl.getVersion());
     try {
       component.setPurl(purl.build());
@@ -178,7 +179,7 @@ final class Sbom {
     return component;
   }
 
-  private static Component component(Type type, String name, String version) {
+  private static Component component(Component.Type type, String name, String version) {
     var component = new Component();
     component.setType(type);
     component.setName(name);

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.testkit.FirewallHost;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -63,12 +64,12 @@ edge4  | nftables table inet fw | for h in input forward output; do nft "add tab
       var faults = fabric.status(node).faults();
       fabric.logMeasurement(faults.toString());
       assertThat(faults).containsOnlyKeys("firewall");
-      var fault = faults.get("firewall").split("; run: ", 2);
+      var fault = faults.getOrDefault("firewall", "").split("; run: ", 2);
       assertThat(fault[0]).hasSizeLessThanOrEqualTo(120);
       await()
           .atMost(TIMEOUT)
           .untilAsserted(() ->
-              assertThat(fabric.status(node).tunnel("edge1").fault())
+              assertThat(Objects.requireNonNull(fabric.status(node).tunnel("edge1")).fault())
                   .contains("(" + name + ") blocks"));
 
       host.run(fault[1]);

@@ -19,7 +19,8 @@ public final class FirewallHost implements AutoCloseable {
             .redirectErrorStream(true)
             .start();
     var output = new StringBuilder();
-    for (String line; !"ready".equals(line = process.inputReader().readLine()); ) {
+    var reader = process.inputReader();
+    for (var line = reader.readLine(); !"ready".equals(line); line = reader.readLine()) {
       if (line == null) {
         throw new IOException("firewall-host.sh failed: " + output);
       }

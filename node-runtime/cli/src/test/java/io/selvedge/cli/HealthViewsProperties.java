@@ -107,7 +107,7 @@ class HealthViewsProperties {
     /** Plants a fault on a node that has none yet. */
     void plant() {
       minute++;
-      var fault = Fault.values()[random.nextInt(Fault.values().length)];
+      var fault = List.of(Fault.values()).get(random.nextInt(Fault.values().length));
       // The first connector runs the authority, so it keeps its power and one tunnel.
       int first = fault == Fault.FULL_DISK ? 0 : fault == Fault.POWER_LOSS ? 1 : connectors;
       int node = first + random.nextInt(sites.size() - 1 - first);

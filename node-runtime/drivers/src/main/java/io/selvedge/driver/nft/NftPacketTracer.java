@@ -231,7 +231,8 @@ public final class NftPacketTracer {
     public List<BlockedTraffic> blocked(RequiredTraffic traffic, Collection<Flow> selected) {
       var blocked = new ArrayList<BlockedTraffic>();
       for (var flow : selected) {
-        if (of(flow).dropped() instanceof Drop drop && !drop.isManaged()) {
+        var drop = of(flow).dropped();
+        if (drop != null && !drop.isManaged()) {
           blocked.add(new BlockedTraffic(traffic, flow, drop));
         }
       }

@@ -87,9 +87,10 @@ final class NodeContacts {
       return true;
     }
     var other = inputs.observations().get(peer);
-    return other == null || other.tunnels().isEmpty()
-        ? !state.passesTraffic()
-        : other.tunnels().containsKey(node);
+    if (other == null || other.tunnels().isEmpty()) {
+      return !state.passesTraffic();
+    }
+    return other.tunnels().containsKey(node);
   }
 
   Contact of(String node) {
@@ -176,8 +177,8 @@ final class NodeContacts {
         .toList();
   }
 
-  private TunnelState state(String node, String peer) {
-    return tunnels(node).getOrDefault(peer, TunnelState.HEALTHY);
+  private TunnelState state(String from, String to) {
+    return tunnels(from).getOrDefault(to, TunnelState.HEALTHY);
   }
 
   /** Returns the credible states of a node's tunnels, by peer name. */

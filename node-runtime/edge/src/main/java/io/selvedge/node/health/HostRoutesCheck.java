@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,8 +211,8 @@ final class HostRoutesCheck implements HostCheck {
         ? List.of()
         : plan.peers().values().stream()
             .filter(peer ->
-                paths.get(peer.name()) instanceof PeerPath path
-                    && path.state() == PeerPath.State.UP)
+                Stream.ofNullable(paths.get(peer.name()))
+                    .anyMatch(path -> path.state() == PeerPath.State.UP))
             .sorted(Comparator.comparing(PeerPlan::kind))
             .limit(MAX_FLOWS)
             .map(peer -> new Flow(own, peer.address()))

@@ -91,10 +91,9 @@ class HostChecksNetnsIT {
 
   private void createChecks(String disabled) throws IOException {
     var config =
-        "selvedge.node { name = e, data-dir = /d, enrollment = /e, disabled-checks = \"%s\" }";
-    var settings =
-        NodeSettings.load(
-            Files.writeString(directory.resolve("node.conf"), config.formatted(disabled)));
+        "selvedge.node { name = e, data-dir = /d, enrollment = /e, disabled-checks = \"%s\" }"
+            .formatted(disabled);
+    var settings = NodeSettings.load(Files.writeString(directory.resolve("node.conf"), config));
     var host = node.commands();
     routes =
         new HostRoutesCheck(host, status, settings.disabledChecks(), changes::get, () -> false);

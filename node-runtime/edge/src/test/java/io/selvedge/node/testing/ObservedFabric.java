@@ -80,8 +80,8 @@ public final class ObservedFabric {
   }
 
   /** Sets the state of a tunnel at one end. */
-  public ObservedFabric end(String node, String peer, TunnelState state) {
-    tunnelsOf(node).put(peer, state);
+  public ObservedFabric end(String from, String to, TunnelState state) {
+    tunnelsOf(from).put(to, state);
     return this;
   }
 
