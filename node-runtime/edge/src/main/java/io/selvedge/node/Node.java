@@ -416,18 +416,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
 
   @Override
   public void reportHung(Duration timeout) {
-    var unresponsive = statusRegistry.heartbeats().overdue(timeout);
-    if (unresponsive.isEmpty()) {
-      statusRegistry.problems().clear("threads");
-    } else {
-      statusRegistry
-          .problems()
-          .set(
-              "threads",
-              Problem.error(
-                  "no recent heartbeat from the components " + unresponsive.keySet(),
-                  "restart the node agent"));
-    }
+    statusRegistry.reportHung(timeout);
   }
 
   @Override

@@ -190,10 +190,10 @@ public final class DnsController implements AutoCloseable {
             condition.bindErrors().entrySet().stream()
                 .map(listener ->
                     Problem.error(
-                        "the DNS server cannot listen on %s (%s)"
+                        "the DNS server cannot listen on %s: %s"
                             .formatted(
                                 ResolvConfReader.text(listener.getKey().address()),
-                                listener.getValue()),
+                                listener.getValue().replaceFirst(".*: ", "")),
                         "stop the program that 'ss -lntup sport = :%d' shows"
                             .formatted(listener.getKey().address().getPort())))
                 .sorted()

@@ -57,7 +57,7 @@ final class MissingGossipCheck implements HostCheck {
   }
 
   private boolean isExplained() {
-    return Stream.of(FirewallDropLog.FAULT, HostChecks.ROUTES_FAULT)
+    return Stream.of(FirewallDropLog.FAULT, HostChecks.ROUTES_FAULT, "records")
         .anyMatch(code -> status.problems().get(code) != null);
   }
 }

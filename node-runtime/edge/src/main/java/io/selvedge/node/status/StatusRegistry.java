@@ -26,6 +26,7 @@ import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -301,6 +303,20 @@ public final class StatusRegistry {
   /** Returns the use of the heap, or null before the first measurement. */
   public @Nullable HeapUsage heap() {
     return heap;
+  }
+
+  /** Raises a fault for the components without a recent heartbeat. */
+  public void reportHung(Duration timeout) {
+    var hung = new TreeSet<>(heartbeats().overdue(timeout).keySet());
+    if (problems.get("records") != null) {
+      hung.remove("fabric"); // Replication pauses while it cannot write.
+    }
+    problems.set(
+        "threads",
+        hung.isEmpty()
+            ? null
+            : Problem.error(
+                "no recent heartbeat from the components " + hung, "restart the node agent"));
   }
 
   public void publish(HeapUsage snapshot) {

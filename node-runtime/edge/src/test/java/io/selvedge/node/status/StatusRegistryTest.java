@@ -4,8 +4,10 @@ package io.selvedge.node.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Problem;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class StatusRegistryTest {
@@ -30,5 +32,18 @@ class StatusRegistryTest {
     statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
 
     assertThat(statusRegistry.problems().all()).isEmpty();
+  }
+
+  @Test
+  void doesNotReportReplicationAsHungWhileItCannotWrite() {
+    var status = new StatusRegistry();
+    var expired = Duration.ofSeconds(-1);
+    status.heartbeats().beat("fabric");
+    status.reportHung(expired);
+    assertThat(status.problems().faults()).containsOnlyKeys("threads");
+
+    status.problems().set("records", Problem.error("the disk is full"));
+    status.reportHung(expired);
+    assertThat(status.problems().faults()).containsOnlyKeys("records");
   }
 }
