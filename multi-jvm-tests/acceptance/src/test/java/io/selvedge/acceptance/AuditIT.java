@@ -268,8 +268,7 @@ class AuditIT {
     var doctor = ForkedSelvedge.start(directory.resolve("output"), "doctor", "--config=" + config);
 
     assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(doctor.readOutput())
-        .contains("! wrong.yaml:1:", "part of the desired state was not accepted");
+    assertThat(doctor.readOutput()).contains("! wrong.yaml:1:", "fix: write it as a list");
   }
 
   @Test

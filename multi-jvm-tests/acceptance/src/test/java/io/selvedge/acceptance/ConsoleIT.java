@@ -410,8 +410,8 @@ class ConsoleIT extends SharedDemoLab {
     browser.awaitText(".line.direct", "edge1 – edge2");
     assertThat(browser.texts(".box.partition .name")).containsExactly("edge1", "edge2");
     assertThat(browser.texts("aside li a"))
-        .containsOnlyOnce("site plant-a (edge1, edge2) is offline")
-        .noneMatch(title -> title.matches(".*edge[12].*"));
+        .filteredOn(title -> title.matches(".*edge[12].*"))
+        .containsExactly("site plant-a (edge1, edge2) is offline");
   }
 
   @Test

@@ -13,13 +13,14 @@ import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.json.Json;
 import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -93,15 +94,13 @@ class KubernetesStatusIT {
       spec: { podCIDRs: [10.244.1.0/24], podCIDR: 10.244.1.0/24 }
       """;
 
-  private static final String NODE =
-      """
-      {"node":"node%d","current":true,"health":"healthy","healthy":2,"tunnels":2,
-      "reason":"none","healthWithPeers":"healthy"}
-      """;
-
-  private static final String POLL_REPLY =
-      "{\"nodes\":[%s,%s,%s],\"communities\":{\"line-1\":[\"node1\",\"node2\"]}}"
-          .formatted(NODE.formatted(0), NODE.formatted(1), NODE.formatted(2));
+  private static final FabricHealth HEALTH =
+      new ObservedFabric()
+          .add("node0", "node0", HealthInputs.Trait.CONNECTOR)
+          .add("node1", "node1", HealthInputs.Trait.EDGE, "node0")
+          .add("node2", "node2", HealthInputs.Trait.EDGE, "node0", "node1")
+          .health()
+          .with(List.of(), Map.of("line-1", List.of("node1", "node2")));
 
   private final FastForwardClock clock = new FastForwardClock();
   private final AtomicInteger polls = new AtomicInteger();
@@ -157,7 +156,7 @@ class KubernetesStatusIT {
             new KubeStatusWriter.NodeHealthSource(
                 _ -> {
                   polls.incrementAndGet();
-                  return ApiResponse.ok(Json.read(POLL_REPLY, FabricHealth.class));
+                  return ApiResponse.ok(HEALTH);
                 },
                 Map::of,
                 () -> 0),

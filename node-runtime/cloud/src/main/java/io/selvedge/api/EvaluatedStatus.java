@@ -101,7 +101,7 @@ public final class EvaluatedStatus {
       var found = problems.computeIfAbsent(name, _ -> new ArrayList<>());
       if (own != null && own.cause() != null) {
         var code = CODE.matcher(own.cause());
-        var fault = Problem.error(own.cause(), "run 'selvedge doctor'");
+        var fault = Problem.error(own.cause(), "run 'selvedge doctor' on the node");
         found.addFirst(fault.withCode(code.matches() ? code.group(1) : "fault"));
       }
       // A node reports its health a few seconds after its first tunnel.

@@ -401,7 +401,7 @@ class ConsoleApiTest {
             IpAddress.parse(address),
             nat,
             console.now.get(),
-            new Measurements(version, value, value, value, value, List.of())));
+            new Measurements(version, value, value, value, value, List.of(), null)));
   }
 
   private List<String> names(String view) throws IOException {

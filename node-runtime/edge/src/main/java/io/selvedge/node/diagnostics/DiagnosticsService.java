@@ -80,7 +80,8 @@ public final class DiagnosticsService {
     this.statusRegistry = statusRegistry;
     this.statistics = new NodeStatisticsExchange(statusRegistry);
     this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
-    this.health = new HealthCollector(statusRegistry, this.remoteNodes, problems, kubelets);
+    this.health =
+        new HealthCollector(statusRegistry, this.remoteNodes, statistics, problems, kubelets);
     this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
     this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
     this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);

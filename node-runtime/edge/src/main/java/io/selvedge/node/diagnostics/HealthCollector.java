@@ -57,6 +57,7 @@ final class HealthCollector {
 
   private final StatusRegistry status;
   private final RemoteNodeClient remoteNodes;
+  private final NodeStatisticsExchange statistics;
   private final Supplier<List<Problem>> rejections;
   private final Supplier<Map<String, Boolean>> kubelets;
   private final Map<String, Reply> replies = new ConcurrentHashMap<>();
@@ -105,10 +106,12 @@ final class HealthCollector {
   HealthCollector(
       StatusRegistry status,
       RemoteNodeClient remoteNodes,
+      NodeStatisticsExchange statistics,
       Supplier<List<Problem>> rejections,
       Supplier<Map<String, Boolean>> kubelets) {
     this.status = status;
     this.remoteNodes = remoteNodes;
+    this.statistics = statistics;
     this.rejections = rejections;
     this.kubelets = kubelets;
   }
@@ -128,7 +131,8 @@ final class HealthCollector {
     if (request.time() == DiagnosticsRequest.Health.Time.PRESENT) {
       return evaluate(state, Map.of());
     }
-    var edges = limit(state, this::needsRefresh);
+    var peers = peersOfDisconnectedEdges();
+    var edges = limit(state, node -> needsRefresh(node) || isUnverified(node, peers));
     var deadline = new QueryDeadline(DiagnosticsRequest.MAX_TIMEOUT_MILLIS);
     var health =
         query(state, deadline, node -> node.isConnectorOrAuthority() || edges.contains(node));
@@ -142,6 +146,28 @@ final class HealthCollector {
     return reply == null
         ? hasFault(node)
         : reply.needsRecheck() && reply.age() > reply.recheck().pause().toMillis();
+  }
+
+  /** Returns the nodes whose reports may be the only sign that another edge is running. */
+  private Set<String> peersOfDisconnectedEdges() {
+    var last = status.fabricHealth();
+    var disconnected = new HashMap<>(last.unhealthy());
+    disconnected.values().removeIf(state -> !state.equals("degraded"));
+    last.responding().forEach(disconnected::remove);
+    return disconnected.keySet().stream()
+        .flatMap(node -> Stream.ofNullable(recorded.observations().get(node)))
+        .flatMap(observed -> observed.tunnels().keySet().stream())
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * The last report of a peer remains if its agent stops, so only a query shows that it is valid.
+   */
+  private boolean isUnverified(NodeGrant node, Set<String> peers) {
+    var reply = replies.get(node.name());
+    return peers.contains(node.name())
+        && !status.fabricHealth().isOffline(node.name())
+        && (reply == null || reply.age() > RECHECKS.max().toMillis());
   }
 
   private static Set<NodeGrant> limit(ViewAndPlan state, Predicate<NodeGrant> selected) {
@@ -189,16 +215,24 @@ final class HealthCollector {
         .forEach(each -> answers.put(each.getKey(), each.getValue()));
     deadline
         .pending()
-        .forEach(name ->
-            answers.put(
-                name,
-                NodeObservation.noResponse("has not responded yet")
-                    .completedWith(recorded.observations().get(name))));
+        .forEach(name -> answers.put(name, pending(recorded.observations().get(name))));
     return evaluate(state, answers);
   }
 
-  private NodeObservation store(String node, NodeObservation answer) {
+  private static NodeObservation pending(@Nullable NodeObservation before) {
+    return before != null && before.hasFirewallFault()
+        ? before
+        : NodeObservation.noResponse("has not responded yet").completedWith(before);
+  }
+
+  private NodeObservation store(NodeGrant grant, NodeObservation answer) {
+    var node = grant.name();
     var before = recorded.observations().get(node);
+    if (answer.source() == Source.NO_RESPONSE && before != null && before.hasFirewallFault()) {
+      // A stateful firewall blocks queries, but passes the datagrams on the port of the reports.
+      var _ = statistics.refresh(grant.fabricAddress());
+      answer = before;
+    }
     var complete = answer.completedWith(before);
     var kept = answer.source() == Source.QUERY ? complete.from(Source.RECORD) : complete;
     replies.compute(
@@ -212,7 +246,7 @@ final class HealthCollector {
 
   private CompletionStage<Map.Entry<String, NodeObservation>> query(
       ViewAndPlan state, Subject node) {
-    var name = DiagnosticsService.name(state, node);
+    var grant = DiagnosticsService.grant(state, node);
     var request = new PeerRequest.Check(NodeConfigDigest.of(state.view(), node));
     return remoteNodes
         .query(
@@ -222,7 +256,7 @@ final class HealthCollector {
             NodeObservation.class,
             NodeObservation::sanitized,
             NodeObservation::noResponse)
-        .thenApply(reply -> Map.entry(name, store(name, reply)));
+        .thenApply(reply -> Map.entry(grant.name(), store(grant, reply)));
   }
 
   private FabricHealth evaluate(ViewAndPlan state, Map<String, NodeObservation> answers) {
@@ -235,6 +269,14 @@ final class HealthCollector {
       }
     });
     observations.putAll(answers);
+    for (var node : view.nodeGrants().toList()) {
+      var fault = statistics.firewallOf(node.fabricAddress());
+      if (fault != null) {
+        observations.computeIfPresent(
+            node.name(),
+            (_, observed) -> observed.withWhole(LocalNodeHealth.withCodePrefix(fault)));
+      }
+    }
     observations.put(
         DiagnosticsService.name(state, state.self()),
         NodeObservation.local(status, state, NodeConfigDigest.of(view, state.self())));

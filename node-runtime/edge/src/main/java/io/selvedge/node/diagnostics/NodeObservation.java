@@ -217,6 +217,20 @@ public record NodeObservation(
         .shortened();
   }
 
+  boolean hasFirewallFault() {
+    return problems.stream()
+        .anyMatch(each -> each.isError() && each.code().equals(LocalNodeHealth.FIREWALL));
+  }
+
+  /** Replaces a problem from the audit log, which has only a message, with the whole problem. */
+  NodeObservation withWhole(Problem whole) {
+    var all =
+        problems.stream()
+            .map(each ->
+                each.message().equals(whole.message()) ? whole.withCode(each.code()) : each);
+    return new NodeObservation(source, current, health, all.toList(), tunnels, truncated, measured);
+  }
+
   public NodeObservation from(Source origin) {
     return new NodeObservation(origin, current, health, problems, tunnels, truncated, measured);
   }

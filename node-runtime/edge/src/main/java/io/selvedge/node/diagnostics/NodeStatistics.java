@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ public record NodeStatistics(
    * @param bytes the traffic through the node's tunnels in the last 24 hours
    * @param policyDrops the packets that network policies have denied in the last 10 minutes
    * @param uplinks the configured uplinks, with the usage of those that are metered
+   * @param firewall the node's firewall fault, which may block the queries for it
    */
   public record Measurements(
       @Nullable String version,
@@ -43,9 +45,10 @@ public record NodeStatistics(
       @Nullable Long lossPercent,
       @Nullable Long bytes,
       @Nullable Long policyDrops,
-      List<NodeStatus.Uplink> uplinks) {
+      List<NodeStatus.Uplink> uplinks,
+      @Nullable Problem firewall) {
     public static final Measurements NONE =
-        new Measurements(null, null, null, null, null, List.of());
+        new Measurements(null, null, null, null, null, List.of(), null);
   }
 
   /** The statistics of all nodes, by name. */

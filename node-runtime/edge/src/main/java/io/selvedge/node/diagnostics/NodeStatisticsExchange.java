@@ -7,10 +7,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.NodeStatistics.Measurements;
 import io.selvedge.node.diagnostics.NodeStatistics.NatBehavior;
 import io.selvedge.node.status.BuildVersion;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.RecentSum;
 import io.selvedge.node.status.StatusRegistry;
@@ -162,6 +164,12 @@ public final class NodeStatisticsExchange {
     return true;
   }
 
+  /** Returns the firewall fault that the node with a fabric address has last sent, or null. */
+  @Nullable Problem firewallOf(IpAddress node) {
+    var last = received.get(node);
+    return last == null ? null : last.values().firewall();
+  }
+
   private static @Nullable NatBehavior nat(View view, Subject node) {
     var seen = view.observation(node);
     var mapping = view.mapping(node);
@@ -198,7 +206,8 @@ public final class NodeStatisticsExchange {
             link.isMeasured() ? Math.round(100 * link.loss()) : null,
             bytes.sum(),
             denied.isEmpty() ? null : drops.sum(),
-            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList());
+            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
+            status.problems().get(LocalNodeHealth.FIREWALL));
       } catch (IOException unreadable) {
         LOG.debug("failed to measure this node", unreadable);
         return Measurements.NONE;

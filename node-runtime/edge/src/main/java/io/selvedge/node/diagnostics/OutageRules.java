@@ -119,7 +119,7 @@ record OutageRules(HealthAssessment fabric) {
               .withCode(FabricProblem.DISCONNECTED);
     } else if (lost.stream().allMatch(node -> fabric.is(node, Trait.EXPECTED_OFFLINE))) {
       problem =
-          Problem.warning(subject + " is offline, as expected")
+          Problem.warning(subject + " is offline as expected")
               .withCode(FabricProblem.EXPECTED_OFFLINE);
     } else {
       var fix =

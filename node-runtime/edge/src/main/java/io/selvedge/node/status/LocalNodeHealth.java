@@ -37,6 +37,8 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
   /** The code for a node that has not applied a plan or probed a connector yet. */
   public static final String STARTING = "starting";
 
+  public static final String FIREWALL = "firewall";
+
   /** The codes of the faults that can break tunnels. */
   private static final Pattern STOPS_TRAFFIC =
       Pattern.compile(
