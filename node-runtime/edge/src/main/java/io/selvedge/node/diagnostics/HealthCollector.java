@@ -271,10 +271,14 @@ final class HealthCollector {
     observations.putAll(answers);
     for (var node : view.nodeGrants().toList()) {
       var fault = statistics.firewallOf(node.fabricAddress());
-      if (fault != null) {
-        observations.computeIfPresent(
-            node.name(),
-            (_, observed) -> observed.withWhole(LocalNodeHealth.withCodePrefix(fault)));
+      var observed = observations.get(node.name());
+      // Only the reply to a query has measurements, and its problems are whole.
+      if (fault != null
+          && fault.isError()
+          && observed != null
+          && observed.measured().equals(NodeObservation.Measurements.NONE)) {
+        var whole = LocalNodeHealth.withCodePrefix(fault.withCode(LocalNodeHealth.FIREWALL));
+        observations.put(node.name(), observed.withWhole(whole));
       }
     }
     observations.put(

@@ -58,8 +58,8 @@ public final class HealthModel {
       if (isSymptom(problem) || repeatsFabricProblem) {
         continue;
       }
-      // Errors that one command repairs have one cause.
-      var cause = problem.isError() ? byFix.get(problem.fix()) : null;
+      // The problems that one action repairs have one cause. The errors come first.
+      var cause = byFix.get(problem.fix());
       if (cause == null) {
         cause = fabric.blame(node, problem);
       } else {

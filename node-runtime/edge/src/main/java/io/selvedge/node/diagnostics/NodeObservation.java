@@ -224,10 +224,7 @@ public record NodeObservation(
 
   /** Replaces a problem from the audit log, which has only a message, with the whole problem. */
   NodeObservation withWhole(Problem whole) {
-    var all =
-        problems.stream()
-            .map(each ->
-                each.message().equals(whole.message()) ? whole.withCode(each.code()) : each);
+    var all = problems.stream().map(each -> each.code().equals(whole.code()) ? whole : each);
     return new NodeObservation(source, current, health, all.toList(), tunnels, truncated, measured);
   }
 

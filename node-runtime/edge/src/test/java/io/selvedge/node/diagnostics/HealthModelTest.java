@@ -245,6 +245,14 @@ class HealthModelTest {
   }
 
   @Test
+  void mergesTheProblemsOfANodeThatOneActionRepairs() {
+    fabric.problem("e1", PathHealth.DEGRADED, Problem.error("the disk is full", "free space"));
+    fabric.problem("e1", PathHealth.DEGRADED, Problem.warning("a file is not saved", "free space"));
+
+    assertThat(onlyProblem().details()).containsExactly("e1: a file is not saved");
+  }
+
+  @Test
   void toleratesForgedReply() {
     var forged =
         NodeObservation.recorded(
